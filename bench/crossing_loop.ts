@@ -138,6 +138,8 @@ class CrossingThread {
     this.#from = Array.from({ length: threads }, (_, peer) => new Ring(boot.rings, peer * threads + self));
     this.#bells = new Int32Array(boot.bells);
     this.#gathered = new Uint8Array(plan.append.writeBytesMax);
+    // A thread that gets no connection must still hear its bell.
+    this.#sleep();
   }
 
   listen(port: number, ready: (port: number) => void): void {
