@@ -8,12 +8,12 @@ import { GeneratorProcess } from './load/client.ts';
 import type { BrokerAddress } from './load/session.ts';
 import { PagePool } from './measure/page_pool.ts';
 import type { Progress } from './progress.ts';
-import type { Figure, LoadRowResult, RowResult, StateRowResult } from './result.ts';
+import type { LoadRowResult, RowResult, StateRowResult, StateTarget } from './result.ts';
 import { benchRows, SHARD_COUNTS, type BenchRow, type LoadRow, type StateRow } from './rows.ts';
 import { measure, runRows, type MeasureBounds } from './runner.ts';
 import { COMPACTION_SETTING } from './states/compaction.ts';
 import { RETENTION_SETTINGS } from './states/retention.ts';
-import { measureState } from './states/states.ts';
+import { measureLimit, measureState, type StateFigures } from './states/states.ts';
 import { BuiltSubject, KafkaSubject, OtherSubject, type Subject } from './states/subject.ts';
 import { BrokerTarget, type Target } from './targets.ts';
 
@@ -115,7 +115,7 @@ class Matrix {
     this.#progress.expect(
       this.#options.repetitions *
         (plain.length * (2 + others) - atHalfSpeed + sharded.length * 2 * SHARD_COUNTS.length) +
-        states.reduce((sum, row) => sum + row.repetitions * (1 + others), 0),
+        states.reduce((sum, row) => sum + row.repetitions * (2 + others), 0),
     );
     const results: RowResult[] = [];
     const reachOther = (): Promise<BrokerTarget[]> =>
@@ -223,32 +223,35 @@ class Matrix {
     this.#progress.note('building the package');
     const tree = buildPackage(this.#directory);
     const loads = benchRows.filter((row) => row.kind === 'load').filter((row) => !row.acrossShards && !row.atHalfSpeed);
+    const tools = { loads, generator: this.#generator, directory: this.#directory, pages: this.#bounds.pages };
     const results: StateRowResult[] = [];
     for (const row of rows) {
       const shards = row.state === 'loaded' ? row.count : this.#options.shards;
-      const own = new BuiltSubject(this.#directory, tree, shards, [...STATE_SETTINGS, ...this.#options.overrides]);
-      const targets: { name: string; figures: readonly Figure[] }[] = [];
+      const settings = [...STATE_SETTINGS, ...(row.settings ?? []), ...this.#options.overrides];
+      const own = new BuiltSubject(this.#directory, tree, shards, settings);
+      const limit = await this.#repeat(row, 'limit', () => measureLimit(row, shards, tools));
+      const targets: StateTarget[] = [];
       for (const subject of other === null ? [own] : [own, other]) {
-        const figures = new Map<string, { name: string; unit: string; values: number[] }>();
-        for (let repetition = 0; repetition < row.repetitions; repetition++) {
-          this.#progress.step(`${row.name}, ${subject.name} (${repetition + 1} of ${row.repetitions})`);
-          for (const { name, unit, value } of await measureState(
-            row,
-            subject,
-            loads,
-            this.#generator,
-            this.#directory,
-          )) {
-            const known = figures.get(name) ?? { name, unit, values: [] };
-            known.values.push(value);
-            figures.set(name, known);
-          }
-        }
-        if (figures.size > 0) targets.push({ name: subject.name, figures: [...figures.values()] });
+        targets.push(await this.#repeat(row, subject.name, () => measureState(row, subject, tools)));
       }
-      results.push({ kind: 'state', name: row.name, title: row.title, targets });
+      const measured = [...targets, limit].filter(({ figures }) => figures.length > 0);
+      results.push({ kind: 'state', name: row.name, title: row.title, targets: measured });
     }
     return results;
+  }
+
+  /** Measures all repetitions of a row against one target, and collects the values of each figure. */
+  async #repeat(row: StateRow, target: string, measureOnce: () => Promise<StateFigures>): Promise<StateTarget> {
+    const figures = new Map<string, { name: string; unit: string; values: number[] }>();
+    for (let repetition = 0; repetition < row.repetitions; repetition++) {
+      this.#progress.step(`${row.name}, ${target} (${repetition + 1} of ${row.repetitions})`);
+      for (const { name, unit, value } of await measureOnce()) {
+        const known = figures.get(name) ?? { name, unit, values: [] };
+        known.values.push(value);
+        figures.set(name, known);
+      }
+    }
+    return { name: target, figures: [...figures.values()] };
   }
 }
 

@@ -54,11 +54,16 @@ export interface Figure {
   readonly values: readonly number[];
 }
 
+export interface StateTarget {
+  readonly name: string;
+  readonly figures: readonly Figure[];
+}
+
 export interface StateRowResult {
   readonly kind: 'state';
   readonly name: string;
   readonly title: string;
-  readonly targets: readonly { readonly name: string; readonly figures: readonly Figure[] }[];
+  readonly targets: readonly StateTarget[];
 }
 
 export type RowResult = LoadRowResult | StateRowResult;

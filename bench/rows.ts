@@ -71,6 +71,8 @@ export interface StateRow {
    */
   readonly count: number;
   readonly repetitions: number;
+  /** Settings that this broker needs for the row, as `key=value`. */
+  readonly settings?: readonly string[];
 }
 
 /** Numbers of shards that are compared with each other. */
@@ -294,6 +296,15 @@ const stateRows: readonly StateRow[] = [
   },
   {
     kind: 'state',
+    name: 'partitions-20000',
+    title: 'the same with 20 000 partitions, or as many as the limit of open files allows',
+    state: 'partitions',
+    count: 20_000,
+    repetitions: 1,
+    settings: ['millrace.partitions.max=32768'],
+  },
+  {
+    kind: 'state',
     name: 'group-join',
     title: '100 members join a group at once and share 1 000 partitions',
     state: 'group-join',
@@ -370,7 +381,7 @@ const stateRows: readonly StateRow[] = [
     title: 'three brokers with a replica of each record each, until the leader is killed',
     state: 'replication',
     count: 3,
-    repetitions: 3,
+    repetitions: 1,
   },
   {
     kind: 'state',

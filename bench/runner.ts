@@ -50,6 +50,11 @@ export async function runRows(
   }));
 }
 
+/** Returns the size of the writes for which the pool must hold pages. */
+export function writeBytesOf({ batchBytes }: LoadRow): number {
+  return batchBytes >= LARGE_BATCH_BYTES ? batchBytes - 1000 : 65_000;
+}
+
 export async function measure(
   bounds: MeasureBounds,
   row: LoadRow,
@@ -61,7 +66,7 @@ export async function measure(
   const writes = row.workload !== 'catch-up' && (row.workload !== 'paced' || row.atHalfSpeed);
   // The `both` and `tail` loads write only half of their bytes. The other half are fetches.
   const requests = writes ? Math.floor(bounds.pages.runBytes / row.batchBytes) : Number.MAX_SAFE_INTEGER;
-  const writeBytes = row.batchBytes >= LARGE_BATCH_BYTES ? row.batchBytes - 1000 : 65_000;
+  const writeBytes = writeBytesOf(row);
   if (writes) bounds.pages.hold(writeBytes);
   const giving = writes ? bounds.pages.giveBack(writeBytes) : null;
   await generator.run({ seconds: bounds.warmUpSeconds, requests: Math.ceil(requests / 4), watch });

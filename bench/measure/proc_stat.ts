@@ -105,9 +105,9 @@ export function readPeakMemory(pid: number): number {
   return found === null ? 0 : Number(found[1]) * 1024;
 }
 
-/** Returns the current resident memory of a process, in bytes. */
-export function readResidentMemory(pid: number): number {
-  const found = /^VmRSS:\s+(\d+) kB/m.exec(read(`/proc/${pid}/status`));
+/** Returns the current resident memory of a process, in bytes. `RssAnon` leaves out files, such as Node's own code. */
+export function readResidentMemory(pid: number, part: 'VmRSS' | 'RssAnon' = 'VmRSS'): number {
+  const found = new RegExp(`^${part}:\\s+(\\d+) kB`, 'm').exec(read(`/proc/${pid}/status`));
   return found === null ? 0 : Number(found[1]) * 1024;
 }
 

@@ -11,6 +11,7 @@ export const SETTINGS = [
   'message.max.bytes=16777216',
   'replica.fetch.max.bytes=16777216',
   'offsets.topic.replication.factor=1',
+  'log.segment.delete.delay.ms=1',
 ];
 const POLL_MS = 20;
 let topics = 0;

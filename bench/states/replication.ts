@@ -3,11 +3,12 @@ import type { GeneratorProcess } from '../load/client.ts';
 import { PRODUCE_TAIL, produceErrorAt, produceHead } from '../load/frames.ts';
 import type { LoadResult } from '../load/job.ts';
 import { buildBatch } from '../load/record_batch.ts';
-import { exchange, negotiate, type BrokerAddress } from '../load/session.ts';
+import { deleteTopic, exchange, negotiate, type BrokerAddress } from '../load/session.ts';
 import { QuorumOfThree, type ControllerProgram } from '../quorum_of_three.ts';
-import type { LoadRow } from '../rows.ts';
+import { pacedRow, type LoadRow } from '../rows.ts';
+import { writeBytesOf } from '../runner.ts';
 import { jobOf } from '../targets.ts';
-import type { StateFigures } from './states.ts';
+import type { StateFigures, StateTools } from './states.ts';
 import {
   cpuOf,
   LEADER,
@@ -27,42 +28,41 @@ const LOADS = [
   { row: 'produce-64KiB', title: '64 KiB' },
   { row: 'produce-1MiB', title: '1 MiB' },
 ];
-/** Long enough for three JVMs on two cores. */
-const WARM_UP_SECONDS = 45;
-const RUN_SECONDS = 3;
+/** Three JVMs on two cores need about two minutes to compile their code. */
+const WARM_UP_ROUNDS = 3;
+const WARM_UP_RUN_SECONDS = 15;
+const RUNS = 3;
+const RUN_SECONDS = 2;
+/** Messages per second. Apache Kafka cannot keep up with 2,000 if its three brokers share two cores. */
+const PACED_RATE = 500;
 /** The first fetch of a new partition can wait until an earlier one is answered. */
 const SETTLE_MS = 1000;
-/** Bytes that a run may write. Three replicas of them must fit into the page cache. */
-const RUN_BYTES = 256 * 2 ** 20;
+/** Bytes that a paused follower has to catch up on. */
+const MISSED_BYTES = 256 * 2 ** 20;
 const MB = 1_000_000;
 /** Longer than the session of a broker, which is then fenced. */
 const PAUSE_MS = 12_000;
 
-export async function replicate(
-  program: ControllerProgram,
-  directory: string,
-  loads: readonly LoadRow[],
-  paced: LoadRow,
-  generator: GeneratorProcess,
-): Promise<StateFigures> {
+export async function replicate(program: ControllerProgram, tools: StateTools): Promise<StateFigures> {
+  const { directory, loads, generator } = tools;
   const cluster = await QuorumOfThree.start(program, directory, { withBrokers: true, settings: SETTINGS });
   try {
-    const leader = cluster.brokers[LEADER - 1]!;
+    await registered(cluster.brokers);
     const rows = LOADS.map(({ row, title }) => ({ title, row: loads.find(({ name }) => name === row)! }));
     const figures: { name: string; unit: string; value: number }[] = [];
-    for (const { row } of rows) {
-      for (const untilMs = performance.now() + (WARM_UP_SECONDS * 1000) / rows.length; performance.now() < untilMs;) {
-        await load(leader, row, cluster.pids, generator);
+    await warmUp(cluster, [loads.find(({ name }) => name === 'produce-200B')!, ...rows.map(({ row }) => row)], tools);
+    for (let run = 0; run < RUNS; run++) {
+      for (const { title, row } of rows) {
+        const { bytes, watched } = await load(cluster, row, tools);
+        const cpu = watched.reduce((sum, { user, kernel }) => sum + user + kernel, 0);
+        figures.push({ name: `CPU for 1 GB, ${title}`, unit: 's', value: (cpu * 1000 * MB) / bytes });
       }
     }
-    for (const { title, row } of rows) {
-      const { bytes, watched } = await load(leader, row, cluster.pids, generator);
-      const cpu = watched.reduce((sum, { user, kernel }) => sum + user + kernel, 0);
-      figures.push({ name: `CPU for 1 GB, ${title}`, unit: 's', value: (cpu * 1000 * MB) / bytes });
+    for (let run = 0; run < RUNS; run++) {
+      const { latencyUs } = await load(cluster, { ...pacedRow, rate: PACED_RATE }, tools);
+      figures.push({ name: 'messages, p50', unit: 'ms', value: latencyUs.p50 / 1000 });
+      figures.push({ name: 'messages, p99', unit: 'ms', value: latencyUs.p99 / 1000 });
     }
-    const { latencyUs } = await load(leader, paced, cluster.pids, generator);
-    figures.push({ name: 'messages, p50', unit: 'ms', value: latencyUs.p50 / 1000 });
-    figures.push({ name: 'messages, p99', unit: 'ms', value: latencyUs.p99 / 1000 });
     figures.push({
       name: 'catching up, CPU for 1 GB',
       unit: 's',
@@ -75,21 +75,33 @@ export async function replicate(
   }
 }
 
-/** Runs a load against a new topic that broker 1 leads. */
+/** Runs the rows in turn. Most of the time goes to small requests, because brokers compile the code that runs often. */
+async function warmUp(cluster: QuorumOfThree, rows: readonly LoadRow[], tools: StateTools): Promise<void> {
+  const consumed: LoadRow = { ...pacedRow, workload: 'tail' };
+  for (let round = 0; round < WARM_UP_ROUNDS; round++) {
+    for (const row of [consumed, ...rows]) await load(cluster, row, tools, WARM_UP_RUN_SECONDS);
+  }
+}
+
+/** Runs a load against a new topic that broker 1 leads, and deletes the topic, so that the next run gets its memory. */
 async function load(
-  leader: BrokerAddress,
+  cluster: QuorumOfThree,
   row: LoadRow,
-  watch: readonly number[],
-  generator: GeneratorProcess,
+  { generator, pages }: StateTools,
+  seconds = RUN_SECONDS,
 ): Promise<LoadResult> {
-  await registered([leader]);
+  const leader = cluster.brokers[LEADER - 1]!;
   const { name, id } = await makeTopic(leader, row.partitions);
   const topic = { name, idHex: Buffer.from(id).toString('hex') };
+  pages.hold(writeBytesOf(row));
   await sleep(SETTLE_MS);
   await generator.prepare({ ...jobOf(row, leader, await negotiate(leader)), topic, batchesPerPartition: 0 });
-  const requests = Math.ceil(RUN_BYTES / row.batchBytes);
-  const result = await generator.run({ seconds: RUN_SECONDS, requests, watch });
+  const requests = Math.ceil(pages.runBytes / REPLICAS.length / row.batchBytes);
+  const giving = pages.giveBack(writeBytesOf(row));
+  const result = await generator.run({ seconds, requests, watch: cluster.pids });
+  giving.end();
   await generator.closeConnections();
+  await deleteTopic(leader, name);
   return result;
 }
 
@@ -103,7 +115,7 @@ async function catchUp(cluster: QuorumOfThree, row: LoadRow, generator: Generato
   const idHex = Buffer.from(topic.id).toString('hex');
   const job = { ...jobOf(row, leader, await negotiate(leader)), partitions: 1, batchesPerPartition: 0 };
   await generator.prepare({ ...job, topic: { name: topic.name, idHex } });
-  const { bytes } = await generator.run({ seconds: 60, requests: Math.ceil(RUN_BYTES / row.batchBytes), watch: [] });
+  const { bytes } = await generator.run({ seconds: 60, requests: Math.ceil(MISSED_BYTES / row.batchBytes), watch: [] });
   await generator.closeConnections();
   const cpu = await cpuOf(cluster.pids, async () => {
     cluster.signal(FOLLOWER, 'SIGCONT');

@@ -1,10 +1,13 @@
 /** Measures states of a broker: at rest, with idle connections, with many partitions, and at its start. */
+import { descriptorLimit } from '../../src/platform/network/descriptors.ts';
 import type { GeneratorProcess } from '../load/client.ts';
 import { metadataFrame } from '../load/frames.ts';
 import { exchange } from '../load/session.ts';
+import type { PagePool } from '../measure/page_pool.ts';
 import { cpuSecondsBetween, NO_CPU, readProcessCpu, readResidentMemory } from '../measure/proc_stat.ts';
 import { pacedRow, type LoadRow, type StateRow } from '../rows.ts';
 import { BrokerTarget } from '../targets.ts';
+import { makeBarePartitions } from './bare_partitions.ts';
 import { compact } from './compaction.ts';
 import { grow } from './growth.ts';
 import { commitOffsets, joinTogether, keepIdleGroups, loadOffsets, sendHeartbeats } from './groups.ts';
@@ -21,18 +24,25 @@ const REST_SECONDS = 5;
 /** Time after the start before a broker counts as idle, because it defers some work. */
 const REST_AFTER_MS = 2000;
 const LOADED_SECONDS = 0.5;
+/** Apache Kafka refuses to create more partitions with one request. */
+const KAFKA_PARTITIONS_MAX = 10_000;
+/** Open files that a broker needs besides one for each partition. */
+const SPARE_DESCRIPTORS = 2000;
 
-/** Figures of one repetition. Less is better. */
+/** Figures of one repetition. Less is better. A figure that was measured several times is listed as often. */
 export type StateFigures = readonly { readonly name: string; readonly unit: string; readonly value: number }[];
 
+/** What the measurements of all rows share. */
+export interface StateTools {
+  readonly loads: readonly LoadRow[];
+  readonly generator: GeneratorProcess;
+  readonly directory: string;
+  readonly pages: PagePool;
+}
+
 /** Measures one repetition. The result is empty if the subject does not support the row. */
-export function measureState(
-  row: StateRow,
-  subject: Subject,
-  loads: readonly LoadRow[],
-  generator: GeneratorProcess,
-  directory: string,
-): Promise<StateFigures> {
+export function measureState(row: StateRow, subject: Subject, tools: StateTools): Promise<StateFigures> {
+  const { loads, generator, directory } = tools;
   switch (row.state) {
     case 'rest':
       return subject.use(atRest);
@@ -41,7 +51,9 @@ export function measureState(
     case 'start':
       return subject instanceof BuiltSubject ? start(subject) : Promise.resolve([]);
     case 'partitions':
-      return subject.use((broker) => withPartitions(broker, row.count));
+      return subject instanceof BuiltSubject || row.count <= KAFKA_PARTITIONS_MAX
+        ? subject.use((broker) => withPartitions(broker, partitionsOf(row)))
+        : Promise.resolve([]);
     case 'loaded':
       return subject.use((broker) => afterLoads(subject, broker, loads, generator));
     case 'group-join':
@@ -61,9 +73,7 @@ export function measureState(
     case 'quorum':
       return subject.controller === null ? Promise.resolve([]) : decideTogether(subject.controller, directory);
     case 'replication':
-      return subject.controller === null
-        ? Promise.resolve([])
-        : replicate(subject.controller, directory, loads, pacedRow, generator);
+      return subject.controller === null ? Promise.resolve([]) : replicate(subject.controller, tools);
     case 'replicas':
       return subject.controller === null ? Promise.resolve([]) : holdReplicas(subject.controller, directory, row.count);
     case 'topics':
@@ -80,6 +90,34 @@ export function measureState(
   }
 }
 
+/** Measures the machine's own limit for a row. The result is empty if the row has none. */
+export function measureLimit(row: StateRow, shards: number, tools: StateTools): Promise<StateFigures> {
+  if (row.state === 'start' || row.state === 'rest') {
+    return measureState(
+      row,
+      new BuiltSubject(tools.directory, import.meta.dirname, shards, [], 'bare_node.cjs'),
+      tools,
+    );
+  }
+  if (row.state !== 'partitions') return Promise.resolve([]);
+  const { seconds, cpuSeconds } = makeBarePartitions(tools.directory, partitionsOf(row));
+  return Promise.resolve(partitionFigures(partitionsOf(row), seconds, cpuSeconds));
+}
+
+/** Returns the row's number of partitions, or fewer if a process may not open a file for each. */
+function partitionsOf({ count }: StateRow): number {
+  const descriptors = descriptorLimit();
+  return Math.min(count, Math.max(descriptors - SPARE_DESCRIPTORS, Math.floor(descriptors / 2)));
+}
+
+function partitionFigures(count: number, seconds: number, cpuSeconds: number): StateFigures {
+  return [
+    { name: 'size', unit: 'partitions', value: count },
+    { name: 'creation and one write to each', unit: 's', value: seconds },
+    { name: 'CPU of both', unit: 's', value: cpuSeconds },
+  ];
+}
+
 async function atRest({ pid }: RunningBroker): Promise<StateFigures> {
   await sleep(REST_AFTER_MS);
   const before = readProcessCpu(pid);
@@ -88,6 +126,7 @@ async function atRest({ pid }: RunningBroker): Promise<StateFigures> {
   return [
     { name: 'CPU', unit: '% of a core', value: (cpu / REST_SECONDS) * 100 },
     { name: 'resident memory', unit: 'MiB', value: (await settledMemory(pid)) / MIB },
+    { name: 'without program files', unit: 'MiB', value: readResidentMemory(pid, 'RssAnon') / MIB },
   ];
 }
 
@@ -129,9 +168,8 @@ async function withPartitions(broker: RunningBroker, count: number): Promise<Sta
   const cpu = cpuSecondsBetween(cpuBefore, readProcessCpu(broker.pid));
   const memory = (await settledMemory(broker.pid)) - memoryBefore;
   const figures = [
+    ...partitionFigures(count, (createdMs + writtenMs) / 1000, cpu),
     { name: 'creation', unit: 's', value: createdMs / 1000 },
-    { name: 'creation and one write to each', unit: 's', value: (createdMs + writtenMs) / 1000 },
-    { name: 'CPU of both', unit: 's', value: cpu },
     { name: 'memory more', unit: 'MiB', value: Math.max(0, memory) / MIB },
   ];
   if (broker.stop === null) {

@@ -38,8 +38,17 @@ export class BuiltSubject implements Subject {
   readonly #tree: string;
   readonly #shards: number;
   readonly #overrides: readonly string[];
+  readonly #entry: string;
 
-  constructor(directory: string, tree: string, shards: number, overrides: readonly string[]) {
+  /** `entry` is the program to start, relative to `tree`. */
+  constructor(
+    directory: string,
+    tree: string,
+    shards: number,
+    overrides: readonly string[],
+    entry = 'dist/launch.cjs',
+  ) {
+    this.#entry = entry;
     this.#directory = directory;
     this.#tree = tree;
     this.#shards = shards;
@@ -47,7 +56,7 @@ export class BuiltSubject implements Subject {
   }
 
   get controller(): ControllerProgram {
-    const launcher = join(this.#tree, 'dist/launch.cjs');
+    const launcher = join(this.#tree, this.#entry);
     return {
       format: (startFile) => {
         execFileSync(process.execPath, [launcher, 'format', '-t', CLUSTER_ID, startFile], { stdio: 'ignore' });
@@ -64,7 +73,7 @@ export class BuiltSubject implements Subject {
       nodeOptions: [],
       countViews: false,
       tree: this.#tree,
-      entry: 'dist/launch.cjs',
+      entry: this.#entry,
       ...(dataDirectory === undefined ? {} : { dataDirectory }),
     });
   }
