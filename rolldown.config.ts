@@ -27,7 +27,7 @@ const { dependencies } = JSON.parse(readFileSync('package.json', 'utf8')) as {
  * Small packages of plain JavaScript that each start needs: inside the bundle they cost nothing but their own code, outside
  * of it 3 to 5 ms each for the search of their files. Packages loaded late or with native parts stay outside.
  */
-const bundled = ['properties-file', 'xxhash-wasm'];
+const bundled = ['properties-file'];
 const external = [
   /^node:/,
   ...Object.keys(dependencies)

@@ -3,10 +3,9 @@ import { resolve } from 'node:path';
 import type { LogDumper } from './cli/dump_arguments.ts';
 import { dumpFiles } from './dump/dump_files.ts';
 import { createCodecs } from './platform/codecs.ts';
-import { xxh32 } from './platform/compression/xxh32.ts';
 import { createDisk } from './platform/disk/disk.ts';
 import { allocatePoolBudget } from './platform/disk/pool_budget.ts';
-import { loadKernels } from './platform/kernels.ts';
+import { createKernels } from './platform/kernels.ts';
 import { poolThreads } from './platform/thread_pool.ts';
 
 /** Time that a broker gets to complete an append that this command has seen halfway. */
@@ -20,9 +19,8 @@ export const dumpHere: LogDumper = async (request, output) => {
   const poolBudget = allocatePoolBudget(poolThreads, 1);
   const machine = {
     disk: createDisk({ poolBudget, dataDirectories: [], metadataLogDirectory: null }),
-    kernels: await loadKernels(),
+    kernels: createKernels(),
     codecs: createCodecs(null),
-    xxh32,
     absolutePath: (path: string) => resolve(path),
     pause: () => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, pauseMs),
   };

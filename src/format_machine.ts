@@ -5,12 +5,12 @@ import { createDigests } from './platform/digests.ts';
 import { createDisk } from './platform/disk/disk.ts';
 import { allocatePoolBudget } from './platform/disk/pool_budget.ts';
 import { createEntropy } from './platform/entropy.ts';
-import { loadKernels } from './platform/kernels.ts';
+import { createKernels } from './platform/kernels.ts';
 import { logToTerminal } from './platform/log.ts';
 import { poolThreads } from './platform/thread_pool.ts';
 
 /** Creates the access to the machine that `millrace format` needs. It uses no threads and no sockets. */
-export async function createFormatMachine(): Promise<FormatMachine> {
+export function createFormatMachine(): FormatMachine {
   const log = logToTerminal('format');
   const poolBudget = allocatePoolBudget(poolThreads, 1);
   const disk = createDisk({ poolBudget, dataDirectories: [], metadataLogDirectory: null });
@@ -18,7 +18,7 @@ export async function createFormatMachine(): Promise<FormatMachine> {
     clock: createClock(),
     disk,
     entropy: createEntropy(),
-    kernels: await loadKernels(),
+    kernels: createKernels(),
     log,
     digests: createDigests(),
   };

@@ -7,13 +7,13 @@ import { readCommandLine } from './cli/command_line.ts';
 import { complainOf } from './cli/complaints.ts';
 import type { DevRunner } from './cli/dev_arguments.ts';
 import type { LogDumper } from './cli/dump_arguments.ts';
-import type { FormatMachine } from './cli/format_command.ts';
 import type { MemberAdministrator } from './cli/member_arguments.ts';
 import type { QuorumReporter } from './cli/quorum_arguments.ts';
 import type { Tuner } from './cli/tune_request.ts';
 import { loadConfig, type StartOptions, type Surroundings } from './cli/start_options.ts';
 import type { NodeConfig } from './config/node_config.ts';
 import type { ControlEvents } from './control/control_events.ts';
+import { createFormatMachine } from './format_machine.ts';
 import { keepCodeAfterStart } from './platform/compiled_code.ts';
 import { availableResources } from './platform/cores.ts';
 import { exitNow } from './platform/exit.ts';
@@ -28,7 +28,6 @@ import type { Log, LogFields } from './port/log.ts';
 
 const output = new StandardOutput();
 
-const formatMachine = async (): Promise<FormatMachine> => (await import('./format_machine.ts')).createFormatMachine();
 const args = process.argv.slice(2);
 const tune: Tuner = async (...asked) => {
   const { tuneHere } = (await import(commandUrl('tune').href)) as typeof import('./tune.ts');
@@ -51,7 +50,7 @@ const runDev: DevRunner = async (...asked) => {
   return devHere(...asked);
 };
 const separate = { tune, dumpLog, reportQuorum, administerMembers, runDev };
-const request = await readCommandLine(args, programVersion(), surroundings, output, formatMachine, separate);
+const request = await readCommandLine(args, programVersion(), surroundings, output, createFormatMachine, separate);
 if (request.kind === 'end') process.exitCode = outputIsLost() ? Math.max(1, request.exitCode) : request.exitCode;
 else await start(request.options);
 

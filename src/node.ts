@@ -12,7 +12,7 @@ import { createDigests } from './platform/digests.ts';
 import { createDisk } from './platform/disk/disk.ts';
 import { allocatePoolBudget } from './platform/disk/pool_budget.ts';
 import { createEntropy } from './platform/entropy.ts';
-import { loadKernels } from './platform/kernels.ts';
+import { createKernels } from './platform/kernels.ts';
 import { addressesOf, listenAddressOf } from './platform/host_addresses.ts';
 import { createNetwork } from './platform/network/network.ts';
 import { probePort } from './platform/port_probe.ts';
@@ -63,7 +63,6 @@ async function startControl(
   isForced: boolean,
 ): Promise<RunningNode | string> {
   const config = await withAddresses(written);
-  const kernels = loadKernels();
   const poolBudget = allocatePoolBudget(poolThreads, config.storage.directories.length);
   const disk = createDisk(diskOptions(config, poolBudget));
   const held = await holdDirectories(disk, directoriesOf(config));
@@ -92,7 +91,7 @@ async function startControl(
         threads.spawnShard(thread, { shard: shard as ShardBoot, poolBudget } satisfies ShardProgramBoot, exited),
     },
     entropy: createEntropy(),
-    kernels: await kernels,
+    kernels: createKernels(),
     log,
     network: createNetwork({ log }),
     allocateArenas: () => arenas.allocate(),

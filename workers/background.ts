@@ -5,7 +5,7 @@ import { createClock } from '../src/platform/clock.ts';
 import { createCodecs } from '../src/platform/codecs.ts';
 import { createDisk } from '../src/platform/disk/disk.ts';
 import { enterBackgroundThread } from '../src/platform/background.ts';
-import { loadKernels } from '../src/platform/kernels.ts';
+import { createKernels } from '../src/platform/kernels.ts';
 import type { BackgroundProgramBoot } from '../src/machine.ts';
 
 const { disk } = enterBackgroundThread() as BackgroundProgramBoot;
@@ -13,15 +13,15 @@ const { disk } = enterBackgroundThread() as BackgroundProgramBoot;
 /** Nobody changes this word, so waiting for a change of it blocks the thread for a given time. */
 const unchanged = new Int32Array(new SharedArrayBuffer(4));
 
-const ports: Promise<BackgroundPorts> = loadKernels().then((kernels) => ({
+const ports: BackgroundPorts = {
   clock: createClock(),
   disk: createDisk(disk),
-  kernels,
+  kernels: createKernels(),
   codecs: createCodecs(null),
   pause: (ms) => Atomics.wait(unchanged, 0, 0, ms),
-}));
+};
 
 /** The pool calls this function for each task. */
-export async function runTask(task: BackgroundTask): Promise<BackgroundOutcome> {
-  return runBackgroundTask(task, await ports);
+export function runTask(task: BackgroundTask): BackgroundOutcome {
+  return runBackgroundTask(task, ports);
 }

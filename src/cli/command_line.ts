@@ -97,7 +97,7 @@ export async function readCommandLine(
   version: string,
   surroundings: () => Surroundings,
   output: Output,
-  formatMachine: () => Promise<FormatMachine>,
+  formatMachine: () => FormatMachine,
   { tune, dumpLog, reportQuorum, administerMembers, runDev }: SeparateCommands,
 ): Promise<Request> {
   const plain = readPlainStart(args);
@@ -212,7 +212,7 @@ export async function readCommandLine(
     .description('print a random id for a new cluster')
     .action(async () => {
       const { newUuid } = await import('../storage/format_directory.ts');
-      output.say(`${newUuid((await formatMachine()).ports.entropy)}\n`);
+      output.say(`${newUuid(formatMachine().ports.entropy)}\n`);
     });
 
   try {

@@ -1,5 +1,4 @@
 import { isatty } from 'node:tty';
-import { createInterface } from 'node:readline/promises';
 import type { Output } from './command_line.ts';
 
 const STANDARD_INPUT = 0;
@@ -17,6 +16,8 @@ export async function confirm({ yes }: { readonly yes?: boolean }, output: Outpu
     output.complain('millrace: nobody can confirm this, because standard input is no terminal; add --yes\n');
     return false;
   }
+  // Loaded only here, because every start would pay for it.
+  const { createInterface } = process.getBuiltinModule('node:readline/promises');
   const terminal = createInterface({ input: process.stdin, output: process.stderr });
   // Ctrl-D closes the terminal without an answer.
   const closed = new Promise<string>((resolve) => terminal.once('close', () => resolve('')));

@@ -18,12 +18,12 @@ export async function formatCommand(
   asked: FormatRequest & { readonly start: StartOptions },
   surroundings: Surroundings,
   output: Output,
-  machine: () => Promise<FormatMachine>,
+  machine: () => FormatMachine,
 ): Promise<number> {
   const resolved = loadConfig(asked.start, surroundings);
   complainOf(resolved, output);
   if (typeof resolved === 'string' || resolved.node === null) return 1;
-  const { ports, ...holder } = await machine();
+  const { ports, ...holder } = machine();
   const held = await holder.hold(directoriesOf(resolved.node));
   if (typeof held === 'string') return refused(held, output);
   const outcome = formatNode(ports, resolved.node, asked);

@@ -5,7 +5,7 @@ import { assert } from '../base/assert.ts';
  * one. This is jump consistent hashing (Lamping and Veach, 2014) of the replica's key. So a different number of shards
  * moves as few replicas as possible: when one shard is added to n − 1, only 1/n of them.
  *
- * `key` is the low 32 bits of xxHash64 over (topic id, partition index).
+ * `key` is the xxHash32 of (topic id, partition index).
  */
 export function shardOf(key: number, shards: number): number {
   assert(shards >= 1, 'there is at least one shard');

@@ -1,7 +1,6 @@
 import type { Codecs } from '../port/codecs.ts';
 import type { Disk } from '../port/disk.ts';
 import type { Kernels } from '../port/kernels.ts';
-import type { Hash32 } from './legacy_records.ts';
 import type { Printer } from './printer.ts';
 import type { Problems } from './problems.ts';
 import type { RecordFormat } from './record_decoders.ts';
@@ -32,7 +31,6 @@ export interface DumpMachine {
   readonly disk: Disk;
   readonly kernels: Kernels;
   readonly codecs: Codecs;
-  readonly xxh32: Hash32;
   /** Returns the path that begins at the root directory. */
   absolutePath(path: string): string;
   /** Blocks for some milliseconds. */

@@ -1,11 +1,9 @@
 import { viewOf } from '../base/bytes.ts';
 import { UNPACKED_BYTES_MAX, type Decompressor } from '../log/decompressor.ts';
 import { CodecFailure } from '../port/codecs.ts';
+import type { Kernels } from '../port/kernels.ts';
 import { LegacyMessage, legacyMessageEnd, readLegacyMessage } from '../protocol/legacy_message.ts';
 import { CODEC_LZ4, CODEC_NONE } from '../protocol/record_batch.ts';
-
-/** Returns the xxHash32 of `bytes[start, end)`. */
-export type Hash32 = (bytes: Uint8Array, start: number, end: number) => number;
 
 /**
  * Reads the message of magic 0 or 1 at `[start, end)`, and the messages inside if it is compressed. Calls `visit` with
@@ -16,7 +14,7 @@ export function visitLegacyRecords(
   start: number,
   end: number,
   decompressor: Decompressor,
-  xxh32: Hash32,
+  kernels: Kernels,
   visit: (bytes: Uint8Array, message: LegacyMessage, offset: number, timestamp: number) => boolean,
 ): string | null {
   const outer = new LegacyMessage();
@@ -27,7 +25,7 @@ export function visitLegacyRecords(
   }
   if (outer.valueStart < 0) return 'it is compressed, but has no value';
   const { codec, valueStart, valueEnd } = outer;
-  const readable = outer.magic === 0 && codec === CODEC_LZ4 ? withRightHeader(bytes, valueStart, xxh32) : bytes;
+  const readable = outer.magic === 0 && codec === CODEC_LZ4 ? withRightHeader(bytes, valueStart, kernels) : bytes;
   const plain = decompressor.decompress(codec, readable, valueStart, valueEnd, UNPACKED_BYTES_MAX);
   if (plain instanceof CodecFailure) return `it cannot be decompressed: ${plain.detail}`;
   if (plain.length === 0) return 'it is compressed, but contains no messages';
@@ -60,8 +58,8 @@ const LZ4_CHECKSUM_AT = 6;
  * Corrects the checksum of an LZ4 header in a message of magic 0. Kafka's clients computed it over four bytes too many
  * (KAFKA-3160).
  */
-function withRightHeader(bytes: Uint8Array, start: number, xxh32: Hash32): Uint8Array {
+function withRightHeader(bytes: Uint8Array, start: number, kernels: Kernels): Uint8Array {
   const at = start + LZ4_CHECKSUM_AT;
-  if (at >= bytes.length || bytes[at] !== ((xxh32(bytes, start, at) >>> 8) & 0xff)) return bytes;
-  return bytes.with(at, (xxh32(bytes, start + LZ4_FLAGS_AT, at) >>> 8) & 0xff);
+  if (at >= bytes.length || bytes[at] !== ((kernels.xxhash(bytes, start, at) >>> 8) & 0xff)) return bytes;
+  return bytes.with(at, (kernels.xxhash(bytes, start + LZ4_FLAGS_AT, at) >>> 8) & 0xff);
 }

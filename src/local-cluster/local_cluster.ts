@@ -17,7 +17,7 @@ export interface LocalMachine {
   readonly facts: Surroundings['machine'];
   /** Path of the program's start script. */
   readonly program: string;
-  readonly format: () => Promise<FormatMachine>;
+  readonly format: () => FormatMachine;
   readonly holdPort: (host: string, port: number) => Promise<HeldPort | string>;
 }
 
@@ -115,7 +115,7 @@ export class LocalCluster {
         machine,
       ),
     );
-    const clusterId = await format(plans, machine);
+    const clusterId = format(plans, machine);
 
     const nodes: NodeProcess[] = [];
     const watch = (): void => guard.watch(nodes.flatMap(({ processId }) => (processId === null ? [] : [processId])));
@@ -258,8 +258,8 @@ async function checkNodeCount(dataDirectory: string, nodes: number): Promise<voi
 }
 
 /** Formats new directories, and returns the cluster's id. */
-async function format(plans: readonly NodePlan[], machine: LocalMachine): Promise<string> {
-  const { ports } = await machine.format();
+function format(plans: readonly NodePlan[], machine: LocalMachine): string {
+  const { ports } = machine.format();
   const stored = readMetaProperties(ports, plans[0]!.dataDirectory);
   if (typeof stored === 'string') throw new Error(stored);
   // Formatting reports the error of a disk.

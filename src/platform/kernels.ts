@@ -1,8 +1,7 @@
-import xxhash from 'xxhash-wasm';
-
 import type { Kernels } from '../port/kernels.ts';
 import { ArenaMemory } from './arena_memory.ts';
 import { BatchChecks, type CheckedMemory } from './batch_checks.ts';
+import { xxh32 } from './compression/xxh32.ts';
 import { crc32cOf } from './crc32c.ts';
 
 /** The kernels of one thread. */
@@ -20,13 +19,8 @@ export interface ThreadKernels extends Kernels {
  */
 const BYTES_BEFORE_LOADING = 64 * 1024;
 
-/** Creates the kernels of the calling thread. Awaited once, when the thread starts. */
-export async function loadKernels(): Promise<ThreadKernels> {
-  const hasher = await xxhash();
-  return createKernels((bytes) => hasher.h64Raw(bytes));
-}
-
-export function createKernels(xxhash64: (bytes: Uint8Array) => bigint): ThreadKernels {
+/** Creates the kernels of the calling thread. */
+export function createKernels(): ThreadKernels {
   let checks: BatchChecks | null = null;
   let bytesChecked = 0;
   let memory = privateMemory;
@@ -43,7 +37,7 @@ export function createKernels(xxhash64: (bytes: Uint8Array) => bigint): ThreadKe
     },
     readRecords: (bytes, start, end, count, run) =>
       checks === null ? 0 : checks.readRecords(bytes, start, end, count, run),
-    xxhash: (bytes, start, end) => Number(BigInt.asUintN(32, xxhash64(bytes.subarray(start, end)))),
+    xxhash: xxh32,
     decodeText,
     encodeText: (text) => new Uint8Array(Buffer.from(text, 'utf8')),
   };

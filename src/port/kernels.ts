@@ -14,7 +14,7 @@ export interface Kernels {
    * it returns 0.
    */
   readRecords(bytes: Uint8Array, start: number, end: number, count: number, run: RecordRun): number;
-  /** Returns the low 32 bits of the xxHash64 of `bytes[start, end)` with seed 0, as an unsigned integer. */
+  /** Returns the xxHash32 of `bytes[start, end)` with seed 0, as an unsigned integer. */
   xxhash(bytes: Uint8Array, start: number, end: number): number;
   /** Converts UTF-8 to text. Malformed sequences become U+FFFD. */
   decodeText(bytes: Uint8Array, start: number, end: number): string;

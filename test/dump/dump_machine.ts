@@ -4,7 +4,6 @@ import { dumpFiles } from '../../src/dump/dump_files.ts';
 import type { DumpMachine, DumpRequest } from '../../src/dump/dump_request.ts';
 import type { Outcome } from '../../src/dump/problems.ts';
 import { createCodecs } from '../../src/platform/codecs.ts';
-import { xxh32 } from '../../src/platform/compression/xxh32.ts';
 import type { Disk } from '../../src/port/disk.ts';
 import { RecordBatchWriter } from '../../src/protocol/record_batch_writer.ts';
 import { LogMachine } from '../log/log_machine.ts';
@@ -66,7 +65,6 @@ export class DumpTest {
       disk,
       kernels: simKernels,
       codecs: createCodecs(null),
-      xxh32,
       absolutePath: (path) => path,
       pause: () => this.onPause(),
     };

@@ -5,11 +5,11 @@ import fc from 'fast-check';
 
 import { ArenaMemory } from '../../src/platform/arena_memory.ts';
 import { crc32cOf } from '../../src/platform/crc32c.ts';
-import { createKernels, loadKernels } from '../../src/platform/kernels.ts';
+import { createKernels } from '../../src/platform/kernels.ts';
 import { arenaKernels, placed } from '../tools/arena_kernels.ts';
 
-const kernels = await loadKernels();
-const withoutWasm = createKernels(() => 0n);
+const kernels = createKernels();
+const withoutWasm = createKernels();
 withoutWasm.expectBatchesIn(() => null);
 // They load WebAssembly only after they have checked many bytes.
 for (const each of [kernels, withoutWasm]) each.crc32c(new Uint8Array(100_000), 0, 100_000);
@@ -71,7 +71,7 @@ test('long ranges have the CRC-32C of their bytes, with and without WebAssembly'
 
 test('the module is loaded once, and only after many bytes were checked', () => {
   let asked = 0;
-  const late = createKernels(() => 0n);
+  const late = createKernels();
   const { memory } = new ArenaMemory(1, 0);
   late.expectBatchesIn(() => {
     asked++;
@@ -88,7 +88,7 @@ test('the module is loaded once, and only after many bytes were checked', () => 
 test('arenas outside of the memory are not written to', () => {
   const outside = new ArenaMemory(1, 80 * 1024);
   const arena = outside.allocate()[0]!;
-  const other = createKernels(() => 0n);
+  const other = createKernels();
   other.expectBatchesIn(() => ({ memory: outside.memory!, ownPage: 1, arenas: null }));
   arena.fill(7);
   const expected = crc32cOf(arena, 0, arena.length, 0);
@@ -96,10 +96,10 @@ test('arenas outside of the memory are not written to', () => {
   assert.ok(arena.every((byte) => byte === 7));
 });
 
-test('xxhash returns the low half of published xxHash64 values', () => {
-  // From the reference implementation: XXH64("") = ef46db3751d8e999, XXH64("abc") = 44bc2cf5ad770999.
-  assert.equal(kernels.xxhash(new Uint8Array(0), 0, 0), 0x51d8e999);
-  assert.equal(kernels.xxhash(shared(Buffer.from('-abc-')), 1, 4), 0xad770999);
+test('xxhash returns published xxHash32 values', () => {
+  // From the reference implementation: XXH32("") = 02cc5d05, XXH32("abc") = 32d153ff.
+  assert.equal(kernels.xxhash(new Uint8Array(0), 0, 0), 0x02cc5d05);
+  assert.equal(kernels.xxhash(shared(Buffer.from('-abc-')), 1, 4), 0x32d153ff);
 });
 
 test('converts text to UTF-8 and back, also from shared memory, and replaces malformed bytes by U+FFFD', () => {

@@ -51,6 +51,15 @@ switch (task) {
     });
     say('ready');
     break;
+  case 'exhaustShard': {
+    const threads = createControlThreads({
+      url: new URL('./shard_double.ts', import.meta.url),
+      limits: { ...shardLimitsDefault, maxOldGenerationSizeMb: 32 },
+    });
+    const words = new Int32Array(new SharedArrayBuffer(64));
+    threads.spawnShard(1, { task: 'exhaust', words }, (failure) => say(String(failure?.message)));
+    break;
+  }
   case 'exitWhileBlocked': {
     process.on('exit', () => say('exit listener'));
     const words = new Int32Array(new SharedArrayBuffer(64));

@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { createNetwork } from '../../src/platform/network/network.ts';
 import { createControlThreads, shardLimitsDefault } from '../../src/platform/threads.ts';
 import type { ThreadFailure } from '../../src/port/threads.ts';
+import { doublePath, run } from './process.ts';
 import type { DoubleBoot } from './shard_double.ts';
 
 const threads = createControlThreads({
@@ -63,6 +64,23 @@ test('reports a shard that runs out of heap memory, and the process survives', a
   const failure = await spawned(1, { task: 'exhaust', words: newWords() });
   assert.match(failure?.message ?? '', /memory/i);
 });
+
+test(
+  'names a limit of the address space if a shard runs out of memory',
+  { skip: process.platform !== 'linux' },
+  async (t) => {
+    const { lines } = run(t, 'sh', [
+      '-c',
+      'ulimit -v 100000000; exec "$@"',
+      'sh',
+      process.execPath,
+      doublePath,
+      'exhaustShard',
+    ]);
+    await lines.until((seen) => seen.length > 0);
+    assert.match(lines.seen[0]!, /102400000000 bytes \(ulimit -v\)/);
+  },
+);
 
 test('wait and notify lose no wake-up over many rounds', async () => {
   const words = newWords();

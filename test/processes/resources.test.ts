@@ -143,10 +143,6 @@ test(
   },
 );
 
-test('a start that fails because the address space is limited names the limit', limitedMillrace, async () => {
-  await assert.rejects(BrokerProcess.start({ preparedBy: 'ulimit -v 40000000' }), /ulimit -v/);
-});
-
 test(
   'row 81: without free file descriptors, existing connections work, and new ones when some are free again',
   limitedMillrace,

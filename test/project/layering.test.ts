@@ -111,7 +111,7 @@ test('a start loads only the packages that it needs', () => {
   visit('src/main.ts');
   ok(seen.size > 10);
   deepEqual(
-    [...packages].filter((name) => !['commander', 'properties-file/parser', 'xxhash-wasm'].includes(name)),
+    [...packages].filter((name) => !['commander', 'properties-file/parser'].includes(name)),
     [],
   );
 });

@@ -5,7 +5,7 @@ const reserved = new ArenaMemory(2, 1024 * 1024);
 const arena = reserved.allocate()[1]!;
 
 /** The kernels of a shard, which check batches with WebAssembly. They need no copy of what `placed` returns. */
-export const arenaKernels = createKernels(() => 0n);
+export const arenaKernels = createKernels();
 arenaKernels.expectBatchesIn(() => ({ memory: reserved.memory!, ownPage: 1, arenas: arena.buffer }));
 // They load WebAssembly only after they have checked many bytes.
 arenaKernels.crc32c(new Uint8Array(100_000), 0, 100_000);
