@@ -182,6 +182,19 @@ test('destroy during pending writes causes a `closed` event, but no `written` ev
   assert.equal(socket.write([part], 1), true, 'bytes for a connection that is over are dropped');
 });
 
+test('a write to a connection that was reset is dropped, and the connection closes', async (t) => {
+  const receiver = new Receiver();
+  const { socket, client } = await connectedPair(t, receiver);
+  // Only the write can notice the reset.
+  socket.pauseReading();
+  client.resetAndDestroy();
+  const isClosed = (): boolean => receiver.events.seen.some((event) => /^closed E(CONNRESET|PIPE)$/.test(event));
+  while (!isClosed()) {
+    assert.equal(socket.write([patterned(10)], 1), true);
+    await new Promise(setImmediate);
+  }
+});
+
 test('a reset by the peer is reported by `closed` with its error code', async (t) => {
   const receiver = new Receiver();
   const { client } = await connectedPair(t, receiver);

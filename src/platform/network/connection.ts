@@ -1,3 +1,4 @@
+import { writevSync } from 'node:fs';
 import net from 'node:net';
 
 import { assert } from '../../base/assert.ts';
@@ -15,18 +16,16 @@ import type { ReadingEvents } from './in_place_reading.ts';
 /**
  * A TCP connection, implemented with `net.Socket`.
  *
- * `net.Socket.write` passes the bytes to the kernel at once if it can. So an empty queue right after the call means
- * that the kernel has taken all bytes.
- *
- * Writing to the socket's internal handle would be slightly faster. An echo of 200 B costs 4.3 to 5.1 µs of CPU time in
- * one view and 4.8 to 5.6 µs in three; with the handle it was 4.0 to 4.3 µs and 4.1 to 4.4 µs (best and median of 7
- * runs). This is not worth depending on an interface that changes with each version of Node.
+ * Bytes are written to the socket's descriptor, and the stream gets only what the kernel has no room for. A write through
+ * the stream would allocate several objects and schedule a callback, which took a tenth of the time of small requests.
  */
 export class Connection implements Socket {
   #stream: net.Socket;
   readonly #count: CountSystemCall;
   #events: SocketEvents | null = null;
   #copied: CopiedReading | null = null;
+  /** The descriptor, or −1 before the socket is connected and on Windows. Invalid once the stream is destroyed. */
+  #directDescriptor = -1;
   #writesPending = false;
   #failure = '';
   #remoteAddress = '';
@@ -49,7 +48,7 @@ export class Connection implements Socket {
    */
   static accepted(outer: net.Socket, count: CountSystemCall, copies: () => void): Connection {
     const connection = new Connection(outer, count, copies);
-    connection.#readRemoteAddress();
+    connection.#established();
     return connection;
   }
 
@@ -65,7 +64,7 @@ export class Connection implements Socket {
     const connection = new Connection(stream, count, () => {});
     connection.#listen(stream, events);
     stream.once('connect', () => {
-      connection.#readRemoteAddress();
+      connection.#established();
       events.connected();
     });
     stream.setNoDelay(true).setKeepAlive(true);
@@ -127,14 +126,33 @@ export class Connection implements Socket {
     if (stream.destroyed || stream.writableEnded) return true;
     assert(count > 0, 'a write has bytes');
     this.#count('socketWrite');
-    const last = count - 1;
-    if (last > 0) stream.cork();
-    for (let index = 0; index < last; index++) stream.write(views[index] as Uint8Array);
-    stream.write(views[last] as Uint8Array, this.#wrote);
-    if (last > 0) stream.uncork();
+    let taken = this.#writeAtOnce(views, count);
+    let index = 0;
+    for (; index < count && taken >= views[index]!.length; index++) taken -= views[index]!.length;
+    if (index === count) return true;
+    stream.cork();
+    for (; index < count; index++, taken = 0) {
+      stream.write(views[index]!.subarray(taken), index === count - 1 ? this.#wrote : undefined);
+    }
+    stream.uncork();
+    // The stream also passes bytes to the kernel at once if it can.
     if (stream.writableLength === 0) return true;
     this.#writesPending = true;
     return false;
+  }
+
+  /** Returns how many bytes the kernel has taken, or Infinity if the connection is broken and they are dropped. */
+  #writeAtOnce(views: readonly Uint8Array[], count: number): number {
+    const stream = this.#stream;
+    if (this.#directDescriptor < 0 || stream.writableLength > 0) return 0;
+    try {
+      return writevSync(this.#directDescriptor, count === views.length ? views : views.slice(0, count));
+    } catch (error) {
+      const { code } = error as NodeJS.ErrnoException;
+      if (code === 'EAGAIN' || code === 'ENOBUFS') return 0;
+      stream.destroy(error as Error);
+      return Infinity;
+    }
   }
 
   sendFile(file: File, position: number, bytes: number): number {
@@ -185,7 +203,7 @@ export class Connection implements Socket {
     this.#stream.destroy();
   }
 
-  /** Runs after each `write`, in order, even if the kernel has taken the bytes at once. */
+  /** Runs after each write of the stream, in order, even if the kernel has taken the bytes at once. */
   readonly #wrote = (error?: Error | null): void => {
     if (!this.#writesPending || error || this.#stream.writableLength > 0) return;
     this.#writesPending = false;
@@ -204,7 +222,8 @@ export class Connection implements Socket {
     stream.on('close', () => this.#events?.closed(this.#failure));
   }
 
-  #readRemoteAddress(): void {
+  #established(): void {
+    this.#directDescriptor = this.descriptor;
     this.#remoteAddress = withoutMapping(this.#stream.remoteAddress ?? '');
     this.#remotePort = this.#stream.remotePort ?? 0;
   }
