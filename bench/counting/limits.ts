@@ -6,6 +6,7 @@ export const countedNames = [
   'systemCallsWrite',
   'systemCallsSync',
   'systemCallsOther',
+  'turns',
   'wakeups',
   'wakeupsSent',
   'ringMessages',

@@ -116,7 +116,7 @@ const LOOK_MS = 1000;
 /** Turns between two looks. A busy shard takes some milliseconds for each, so it has hundreds. */
 const STUCK_TURNS = 3;
 /** An idle shard has fewer turns between two looks. */
-const BUSY_TURNS = 20;
+const BUSY_TURNS = 10;
 /** Time for a write of 256 KiB from which on a disk is slow. */
 const SLOW_MS = 1000;
 /** Time between two measurements of the disks if producers wait for syncs. */

@@ -85,6 +85,7 @@ export class Shard implements ChannelHandler {
   readonly #stop: ShardStop;
 
   #turnIsDue = false;
+  #isInTurn = false;
   /** What the counters already include. */
   readonly #counted = { notified: 0, moved: 0, retries: 0 };
   #hasEnded = false;
@@ -94,7 +95,9 @@ export class Shard implements ChannelHandler {
     this.#memory.hasWork() || this.#metadata.isBehind || this.#partitions.hasDirectoryNews;
   readonly #runTurn = (): void => {
     try {
+      this.#isInTurn = true;
       this.#turn();
+      this.#isInTurn = false;
     } catch (error) {
       // A bug. From now on no thread acknowledges anything. Control reports what ended this thread.
       this.#memory.stop.raise();
@@ -184,6 +187,9 @@ export class Shard implements ChannelHandler {
     const buffers = new SendBuffers(config.network.arenaBytes);
     this.#connections = new Connections(config.network, arena, counters, buffers, clock, log, {
       wake: this.#wake,
+      listed: () => {
+        if (!this.#isInTurn) this.wake();
+      },
       crowded: this.#runTurn,
       abandoned: (connection) => {
         this.#gate.left(connection.claim);
@@ -358,7 +364,7 @@ export class Shard implements ChannelHandler {
     // A thread has died. Nothing more may be written, answered or acknowledged.
     if (memory.stop.isStopping()) return;
 
-    memory.stage.enter(RINGS, nowMs);
+    memory.stage.enter(RINGS);
     if (this.#metadata.isBehind) this.#applyMetadata();
     const drained = memory.drain(RING_BUDGET, this);
     memory.counters.add(counter.ringMessages, drained);
@@ -366,25 +372,25 @@ export class Shard implements ChannelHandler {
     this.#requests.retryChanged();
     this.#requests.useRoom();
 
-    memory.stage.enter(SOCKETS, nowMs);
+    memory.stage.enter(SOCKETS);
     this.#partitions.lookAtDirectories();
     this.#partitions.giveUpNext();
     this.#partitions.openNext();
     this.#dispatcher.run();
     this.#requests.continueSteps();
-    memory.stage.enter(LOG, nowMs);
+    memory.stage.enter(LOG);
     this.#coordinators.tick(nowMs);
     this.#fetchers.takeAnswers(nowMs);
     this.#partitions.roles.commit();
     this.#fetchers.fetch(nowMs);
-    memory.stage.enter(ANSWERS, nowMs);
+    memory.stage.enter(ANSWERS);
     // A high watermark that has just advanced may have ended the wait of fetches on this shard.
     memory.notices.take(this.#noticed);
     this.#requests.retryChanged();
     this.#connections.sendAll(nowMs, this.#answers);
     memory.flush();
 
-    memory.stage.enter(TIMERS, nowMs);
+    memory.stage.enter(TIMERS);
     this.#requests.expire();
     this.#connections.tick(nowMs);
     this.#partitions.tick(nowMs);
@@ -394,7 +400,7 @@ export class Shard implements ChannelHandler {
     if (this.#calls.sendWaiting()) this.wake();
     memory.flush();
     this.#count();
-    this.#sleep(nowMs, drained);
+    this.#sleep(nowMs);
   }
 
   /** Adds what other objects have counted to the counters. */
@@ -409,11 +415,12 @@ export class Shard implements ChannelHandler {
   }
 
   /** Sleeps until a socket, another thread or a deadline wakes the shard, unless there is work. */
-  #sleep(nowMs: number, drained: number): void {
-    const hasWork = this.#connections.hasWork || this.#partitions.hasWork || this.#requests.hasWork;
-    if (drained > 0 || hasWork) return this.wake();
+  #sleep(nowMs: number): void {
+    const hasWork =
+      this.#connections.hasWork || this.#dispatcher.hasWork || this.#partitions.hasWork || this.#requests.hasWork;
+    if (hasWork) return this.wake();
     if (this.#turnIsDue) return;
-    this.#memory.stage.enter(ASLEEP, nowMs);
+    this.#memory.stage.enter(ASLEEP);
     if (!this.#memory.doorbell.arm(this.#hasWork, this.#rung)) return this.wake();
     const at = Math.min(
       this.#requests.nextDeadlineMs,

@@ -1,14 +1,12 @@
 import { assert } from '../base/assert.ts';
-import { joinHalves, highHalf, lowHalf } from './halves.ts';
 
 /**
- * What each thread is doing, and since when. The watchdog uses this to name the stage of a thread that is stuck.
+ * What each thread is doing. Control uses this to notice a shard that is stuck on a slow disk.
  *
  * | word of a thread's 128 bytes | field |
  * | --- | --- |
  * | 0 | turn: number of turns so far |
  * | 1 | stage, an index of `stageNames` |
- * | 2, 3 | start of the stage, in milliseconds of the monotonic clock that all threads of the process share |
  *
  * There is no version, because the words of a stuck thread do not change. The words of a running thread may belong to
  * two stages.
@@ -25,23 +23,19 @@ export class StageWriter {
     this.#words = new Int32Array(memory, thread * stageStride, stageStride / 4);
   }
 
-  /** `sinceMs` is the clock reading at the beginning of the turn. */
-  enter(stage: number, sinceMs: number): void {
+  enter(stage: number): void {
     assert(stage >= 0 && stage < stageNames.length, 'each stage has a name');
     Atomics.store(this.#words, 1, stage);
-    Atomics.store(this.#words, 2, lowHalf(sinceMs));
-    Atomics.store(this.#words, 3, highHalf(sinceMs));
   }
 
   countTurn(): void {
-    Atomics.store(this.#words, 0, (Atomics.load(this.#words, 0) + 1) | 0);
+    Atomics.store(this.#words, 0, (this.#words[0]! + 1) | 0);
   }
 }
 
 export class StageReader {
   turn = 0;
   stage: StageName = 'starting';
-  sinceMs = 0;
   readonly #words: Int32Array<SharedArrayBuffer>;
 
   constructor(memory: SharedArrayBuffer) {
@@ -53,6 +47,5 @@ export class StageReader {
     const start = (thread * stageStride) / 4;
     this.turn = Atomics.load(this.#words, start);
     this.stage = stageNames[Atomics.load(this.#words, start + 1)] as StageName;
-    this.sinceMs = joinHalves(Atomics.load(this.#words, start + 2), Atomics.load(this.#words, start + 3));
   }
 }

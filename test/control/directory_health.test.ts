@@ -42,7 +42,7 @@ class Machine {
     for (let second = 0; second < seconds; second++) {
       this.#nowMs += 1000;
       for (let turn = 0; turn < this.turns; turn++) this.#writer.countTurn();
-      this.#writer.enter(stageNames.indexOf(this.stage), this.#nowMs);
+      this.#writer.enter(stageNames.indexOf(this.stage));
       this.#health.tick(this.#nowMs);
     }
   }

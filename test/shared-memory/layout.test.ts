@@ -95,10 +95,10 @@ suite('shared memory', () => {
     const memory = allocateSharedMemory(small);
     const shard = new ThreadMemory(memory, new SimulatedThreads().port(1));
     const reader = new StageReader(memory.stages);
-    shard.stage.enter(2, 5e12);
+    shard.stage.enter(2);
     shard.stage.countTurn();
     reader.read(1);
-    assert.deepEqual([reader.stage, reader.sinceMs, reader.turn], ['rings', 5e12, 1]);
+    assert.deepEqual([reader.stage, reader.turn], ['rings', 1]);
     reader.read(2);
     assert.equal(reader.stage, 'starting');
   });
