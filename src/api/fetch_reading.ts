@@ -79,7 +79,9 @@ export class FetchReading {
     const bytesAhead = host.reader.bytesAhead(row, position);
     const wanted = this.#room(plan, at, position.batchBytes, bytesAhead);
     if (wanted === 0) return true;
-    const isSentFromFile = wanted >= host.answers.sentFileBytesMin && position.batchBytes > 0;
+    // A consumer at the end of the log does not know the size of the next batch, but it fits if everything does.
+    const firstBatchFits = position.batchBytes > 0 || wanted === bytesAhead;
+    const isSentFromFile = wanted >= host.answers.sentFileBytesMin && firstBatchFits;
     if (isSentFromFile && this.#takeRange(request, plan, at, wanted, host)) return true;
     const room = wanted < bytesAhead ? withoutExcess(wanted, position.batchBytes) : wanted;
     const piece = host.answers.take(HEADROOM + room + TAILROOM);
