@@ -26,7 +26,7 @@ export class ReceivedFrames {
   /** Returns the memory for the next bytes. */
   destination(): Uint8Array {
     const missing = this.#frame === null ? 0 : this.#frame.length - this.#frameBytes;
-    this.#isInPlace = missing > this.#landing.length;
+    this.#isInPlace = missing > COPIED_BYTES_MAX;
     return this.#isInPlace ? this.#frame!.subarray(this.#frameBytes) : this.#landing;
   }
 
@@ -62,7 +62,9 @@ export class ReceivedFrames {
     if (length < FRAME_BYTES_MIN || length > this.#bytesMax) return false;
     // The operating system provides the pages of a large array only when they are written. So a node that declares a
     // length and sends nothing costs no memory.
-    this.#frame = this.#newMemory(length);
+    // The frame gets the alignment that it has behind its length field in the landing buffer. Otherwise V8 would copy
+    // shared memory byte by byte.
+    this.#frame = this.#newMemory(FRAME_LENGTH_BYTES + length).subarray(FRAME_LENGTH_BYTES);
     this.#frameBytes = 0;
     this.#lengthFieldBytes = 0;
     return true;
@@ -79,3 +81,5 @@ export class ReceivedFrames {
 
 /** Bytes of the correlation id, with which every response begins. Requests are longer. */
 const FRAME_BYTES_MIN = 4;
+/** If no more than this is missing, it goes through the landing buffer, so that one read can also bring later frames. */
+const COPIED_BYTES_MAX = 1024;

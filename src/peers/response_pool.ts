@@ -19,7 +19,9 @@ export class ResponsePool {
   /** Takes back what `take` has returned. Nobody may use it any more. What is not given back is collected as garbage. */
   giveBack({ buffer }: Uint8Array): void {
     if (!(buffer instanceof SharedArrayBuffer) || buffer.byteLength > ROOM_KEPT_MAX) return;
-    if (this.#free.length < FREE_MAX) this.#free.push(new Uint8Array(buffer));
+    this.#free.push(new Uint8Array(buffer));
+    // The smallest one goes. Otherwise small buffers would fill the pool, and each large response would need a new one.
+    if (this.#free.length > FREE_MAX) this.#free.sort((one, other) => one.length - other.length).shift();
   }
 }
 

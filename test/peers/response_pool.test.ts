@@ -21,3 +21,11 @@ test('the memory of a very large response is not kept', () => {
   pool.giveBack(large);
   notEqual(pool.take(1000).buffer, large.buffer);
 });
+
+test('small responses do not keep a large one out of the pool', () => {
+  const pool = new ResponsePool();
+  for (const small of Array.from({ length: 10 }, () => pool.take(1000))) pool.giveBack(small);
+  const large = pool.take(1_000_000);
+  pool.giveBack(large);
+  equal(pool.take(1_000_000).buffer, large.buffer);
+});
