@@ -27,7 +27,7 @@ export interface SeenEpochs {
 /**
  * Opens the leader epochs of a log: reads their checkpoint and adjusts it to the log. After a crash, the epochs of the
  * scanned batches replace those in the checkpoint, which may be older or newer. If the checkpoint is missing or damaged, the
- * epochs are rebuilt from the batches.
+ * epochs are rebuilt from the batches. `names` are the files of the log's directory.
  */
 export function openLeaderEpochs(
   options: EpochOptions,
@@ -35,12 +35,13 @@ export function openLeaderEpochs(
   segments: readonly Segment[],
   logStartOffset: number,
   seen: SeenEpochs,
+  names: readonly string[],
 ): LeaderEpochs | LogFailure {
   const { disk, kernels, directory } = options;
   const path = `${directory}/${leaderEpochCheckpointName}`;
-  const bytes = readWholeFile(disk, path);
-  if (bytes instanceof DiskError && bytes.code !== 'ENOENT') return LogFailure.ofDisk(bytes);
-  const stored = bytes instanceof DiskError ? null : LeaderEpochs.parse(kernels, bytes);
+  const bytes = names.includes(leaderEpochCheckpointName) ? readWholeFile(disk, path) : null;
+  if (bytes instanceof DiskError) return LogFailure.ofDisk(bytes);
+  const stored = bytes === null ? null : LeaderEpochs.parse(kernels, bytes);
   const epochs = stored ?? new LeaderEpochs();
   if (stored === null) {
     const failure = assignFromBatches(options, scanner, segments, epochs);
@@ -48,7 +49,7 @@ export function openLeaderEpochs(
   } else if (!options.cleanShutdown) replaceScanned(epochs, seen, segments.at(-1)!.nextOffset);
   epochs.truncateFromStart(logStartOffset);
   const text = epochs.format(kernels);
-  const isStored = bytes instanceof DiskError ? epochs.size === 0 : areSame(bytes, text);
+  const isStored = bytes === null ? epochs.size === 0 : areSame(bytes, text);
   const error = isStored ? null : replaceFile(disk, path, text);
   return error === null ? epochs : LogFailure.ofDisk(error);
 }

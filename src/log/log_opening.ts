@@ -144,6 +144,7 @@ export class LogOpening {
       this.#segments,
       logStartOffset,
       this.#seenEpochs,
+      names,
     );
     if (leaderEpochs instanceof LogFailure) return leaderEpochs;
     return {

@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import os from 'node:os';
 import { dirname, join } from 'node:path';
 
@@ -176,7 +176,8 @@ function limitOf(amount: number, path: string): Granted {
 
 function readText(path: string): string | null {
   try {
-    return readFileSync(path, 'utf8');
+    // Most of these files do not exist, and a hundred exceptions would slow down the start.
+    return existsSync(path) ? readFileSync(path, 'utf8') : null;
   } catch {
     return null;
   }

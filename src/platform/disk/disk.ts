@@ -1,5 +1,4 @@
 import {
-  close,
   closeSync,
   constants,
   existsSync,
@@ -7,7 +6,6 @@ import {
   fsyncSync,
   linkSync,
   mkdirSync,
-  open,
   openSync,
   readdirSync,
   renameSync,
@@ -27,7 +25,7 @@ import type { DirectoryEntry, Disk, DiskError, DiskSpace, OpenMode } from '../..
 import { countNothing } from '../system_calls.ts';
 import type { CountSystemCall } from '../system_calls.ts';
 import { diskErrorOf } from './disk_error.ts';
-import { OpenFile, unbudgeted } from './file.ts';
+import { closeQuietly, OpenFile, unbudgeted } from './file.ts';
 import { supportsLargeFolios } from './large_folios.ts';
 import { PoolBudget } from './pool_budget.ts';
 import type { PoolBudgetMemory } from './pool_budget.ts';
@@ -72,7 +70,7 @@ class SystemDisk implements Disk {
     this.#count('open');
     try {
       const descriptor = openSync(path, flags[mode]);
-      return new OpenFile(path, descriptor, this.#directoryOf(path), this.#budget, this.#count);
+      return new OpenFile(path, descriptor, this.#directoryOf, this.#budget, this.#count);
     } catch (error) {
       return diskErrorOf(error, 'open', path);
     }
@@ -194,10 +192,16 @@ class SystemDisk implements Disk {
     };
     const start = (): void => {
       this.#count('fileSync');
-      open(path, constants.O_RDONLY, (openError, descriptor) => {
-        if (openError !== null) return end(openError);
-        fsync(descriptor, (error) => close(descriptor, () => end(error)));
-      });
+      // Only the sync runs in the pool. Two more trips there would cost more than opening and closing do.
+      try {
+        const descriptor = openSync(path, constants.O_RDONLY);
+        fsync(descriptor, (error) => {
+          closeQuietly(descriptor);
+          end(error);
+        });
+      } catch (error) {
+        setImmediate(end, error as Error);
+      }
     };
     if (directory === unbudgeted) start();
     else this.#budget.take(directory, true, start);
@@ -218,12 +222,12 @@ class SystemDisk implements Disk {
     }
   }
 
-  #directoryOf(path: string): number {
+  readonly #directoryOf = (path: string): number => {
     const absolute = resolve(path);
     if (this.#metadataLogDirectory !== null && isInside(absolute, this.#metadataLogDirectory)) return unbudgeted;
     const directory = this.#dataDirectories.findIndex((parent) => isInside(absolute, parent));
     return directory < 0 ? this.#budget.elsewhere : directory;
-  }
+  };
 }
 
 /**

@@ -30,7 +30,9 @@ export const unbudgeted = -1;
 export class OpenFile implements File {
   readonly path: string;
   readonly #descriptor: number;
-  readonly #directory: number;
+  /** Finds the file's directory in the pool's budget. Most files never use the pool, so it is not called earlier. */
+  readonly #directoryOf: (path: string) => number;
+  #directory: number | null = null;
   readonly #budget: PoolBudget;
   readonly #count: CountSystemCall;
   /** Number of calls that run in the pool or wait for it. */
@@ -39,10 +41,16 @@ export class OpenFile implements File {
   #syncing = false;
   #syncsWaiting: ((error: DiskError | null) => void)[] = [];
 
-  constructor(path: string, descriptor: number, directory: number, budget: PoolBudget, count: CountSystemCall) {
+  constructor(
+    path: string,
+    descriptor: number,
+    directoryOf: (path: string) => number,
+    budget: PoolBudget,
+    count: CountSystemCall,
+  ) {
     this.path = path;
     this.#descriptor = descriptor;
-    this.#directory = directory;
+    this.#directoryOf = directoryOf;
     this.#budget = budget;
     this.#count = count;
   }
@@ -194,13 +202,14 @@ export class OpenFile implements File {
   #inPool(isSync: boolean, start: (end: () => void) => void): void {
     assert(isSync || !this.#closed, 'no call follows the close of a file');
     this.#pending++;
-    if (this.#directory === unbudgeted) {
+    const directory = (this.#directory ??= this.#directoryOf(this.path));
+    if (directory === unbudgeted) {
       start(() => this.#ended());
       return;
     }
-    this.#budget.take(this.#directory, isSync, () =>
+    this.#budget.take(directory, isSync, () =>
       start(() => {
-        this.#budget.giveBack(this.#directory, isSync);
+        this.#budget.giveBack(directory, isSync);
         this.#ended();
       }),
     );
@@ -214,10 +223,14 @@ export class OpenFile implements File {
   #closeWhenIdle(): void {
     if (!this.#closed || this.#pending > 0) return;
     this.#count('close');
-    try {
-      closeSync(this.#descriptor);
-    } catch {
-      // The descriptor is closed even after an error. No data is at risk, because a failed sync reports its own error.
-    }
+    closeQuietly(this.#descriptor);
+  }
+}
+
+export function closeQuietly(descriptor: number): void {
+  try {
+    closeSync(descriptor);
+  } catch {
+    // The descriptor is closed even after an error. No data is at risk, because a failed sync reports its own error.
   }
 }
