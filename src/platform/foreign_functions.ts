@@ -1,3 +1,5 @@
+import type { DynamicLibrary } from 'node:ffi';
+
 /** Functions of the system's C library that Node does not offer. */
 export interface ForeignFunctions {
   /** Sends bytes of a file to a socket. Returns how many the kernel has taken; 0 or less if none. */
@@ -9,6 +11,8 @@ export interface ForeignFunctions {
    * same.
    */
   reserve(file: number, position: number, bytes: number): void;
+  /** Returns the free memory of `malloc` to the system. Does nothing with other C libraries than glibc. */
+  trimAllocator(): void;
 }
 
 let loaded: ForeignFunctions | null | undefined;
@@ -31,7 +35,7 @@ function load(): ForeignFunctions | null {
     warnings.emitWarning = () => {};
     const ffi = process.getBuiltinModule('node:ffi') as typeof import('node:ffi') | undefined;
     if (ffi === undefined) return null;
-    const { functions } = ffi.dlopen(null, {
+    const { lib, functions } = ffi.dlopen(null, {
       sendfile: { arguments: ['int32', 'int32', 'pointer', 'uint64'], return: 'int64' },
       fcntl: { arguments: ['int32', 'int32', 'int32'], return: 'int32' },
       fallocate: { arguments: ['int32', 'int32', 'int64', 'int64'], return: 'int32' },
@@ -48,11 +52,21 @@ function load(): ForeignFunctions | null {
       duplicate: (socket) => functions.fcntl(socket, F_DUPFD_CLOEXEC, 0),
       reserve: (file, position, bytes) =>
         void functions.fallocate(file, FALLOC_FL_KEEP_SIZE, BigInt(position), BigInt(bytes)),
+      trimAllocator: trimmerOf(lib),
     };
   } catch {
     return null;
   } finally {
     warnings.emitWarning = emitWarning;
+  }
+}
+
+function trimmerOf(library: DynamicLibrary): () => void {
+  try {
+    const trim = library.getFunction('malloc_trim', { arguments: ['uint64'], return: 'int32' });
+    return () => void trim(0n);
+  } catch {
+    return () => {};
   }
 }
 

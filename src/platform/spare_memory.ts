@@ -1,0 +1,32 @@
+import { lateForeignFunctions } from './foreign_functions.ts';
+
+const CHECK_MS = 1000;
+/** A trim takes a few milliseconds, so the process must have grown by this much since the last one. */
+const GROWTH_BYTES = 8 * 1024 * 1024;
+
+/**
+ * Returns freed memory outside of the JavaScript heaps to the system whenever the process has grown. `malloc` keeps it
+ * otherwise: each of V8's four compiler threads would hold on to about 10 MiB after the first load.
+ */
+export function trimWhenGrown(trim = (): void => lateForeignFunctions()?.trimAllocator()): void {
+  let leastBytes = Infinity;
+  const check = (): void => {
+    const bytes = residentBytes();
+    if (bytes === null) return;
+    leastBytes = Math.min(leastBytes, bytes);
+    if (bytes < leastBytes + GROWTH_BYTES) return;
+    trim();
+    leastBytes = residentBytes() ?? bytes;
+  };
+  check();
+  setInterval(check, CHECK_MS).unref();
+}
+
+/** Returns null if no file descriptor is free, because Node reads the figure from /proc. */
+function residentBytes(): number | null {
+  try {
+    return process.memoryUsage.rss();
+  } catch {
+    return null;
+  }
+}
