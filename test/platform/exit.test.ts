@@ -20,7 +20,10 @@ test('the first signal starts a clean stop, and a later one ends the process', a
 test('a signal that arrives twice, from a terminal and from npm, counts once', async (t) => {
   const other = runDouble(t, 'signals');
   await other.lines.has('ready');
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGUSR2'] as const) other.child.kill(signal);
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) other.child.kill(signal);
+  // Signals that are pending together arrive in any order, so the one that marks the end is sent later.
+  await other.lines.until((seen) => seen.some((line) => line.startsWith('stop')));
+  other.child.kill('SIGUSR2');
   await other.lines.has('ignored SIGUSR2');
   assert.equal(other.lines.seen.filter((line) => line.startsWith('stop')).length, 1);
   assert.equal(other.lines.seen.filter((line) => line.startsWith('exit')).length, 0);
