@@ -4,12 +4,16 @@
  * throughput per CPU-second fell by more than 15 % or its latency rose by more than 30 %. It is inconclusive if
  * repetitions differ by more than that, now or in the baseline. On the same type of machine as the baseline's, the
  * broker's absolute figure must have fallen as much, because the limit itself varies between runs.
+ *
+ * The costs of `guarded_costs.ts` are judged in the same way. Time may rise by 30 %, and memory by 15 %.
  */
+import { guardedCosts, type Cost } from './guarded_costs.ts';
 import { median, spread } from './measure/statistics.ts';
 import { mainMetric, valuesOf, type LoadRowResult, type RowResult, type TargetResult } from './result.ts';
 
 export const THROUGHPUT_FALL_MAX = 0.15;
-export const LATENCY_RISE_MAX = 0.3;
+export const TIME_RISE_MAX = 0.3;
+const MEMORY_RISE_MAX = 0.15;
 
 /** Results of one row, as the broker's figure divided by the limit's. */
 export interface BaselineRow {
@@ -27,12 +31,21 @@ export interface BaselineRow {
   readonly p99?: number;
 }
 
+export interface BaselineCost {
+  readonly own: number;
+  /** `own` divided by the cost's reference, if it has one. */
+  readonly ratio?: number;
+  readonly noise: number;
+}
+
 export interface Baseline {
   readonly commit: string;
   readonly when: string;
   /** Model and number of processors. */
   readonly processors: string;
   readonly rows: Readonly<Record<string, BaselineRow>>;
+  /** By row, and then by the name of the cost. */
+  readonly costs?: Readonly<Record<string, Readonly<Record<string, BaselineCost>>>>;
 }
 
 /** Returns the ratios of all rows for which the limit was measured too. */
@@ -52,9 +65,22 @@ export function baselineRows(rows: readonly RowResult[]): Record<string, Baselin
   return found;
 }
 
+export function baselineCosts(rows: readonly RowResult[]): NonNullable<Baseline['costs']> {
+  const found: Record<string, Record<string, BaselineCost>> = {};
+  for (const row of rows) for (const cost of guardedCosts(row)) (found[row.name] ??= {})[cost.name] = summaryOf(cost);
+  return found;
+}
+
+function summaryOf({ values, reference }: Cost): BaselineCost {
+  const own = rounded(median(values));
+  if (reference.length === 0) return { own, noise: rounded(spread(values)) };
+  return { own, ratio: rounded(median(values) / median(reference)), noise: rounded(noiseOf(values, reference)) };
+}
+
 export interface GateFinding {
   readonly row: string;
-  readonly what: 'throughput' | 'p50' | 'p99' | 'row';
+  /** 'throughput', 'p50', 'p99', the name of a cost, or 'row'. */
+  readonly what: string;
   readonly verdict: 'worse' | 'inconclusive' | 'unknown';
   readonly said: string;
 }
@@ -64,6 +90,7 @@ export function compareWithBaseline(rows: readonly RowResult[], baseline: Baseli
   const findings: GateFinding[] = [];
   const now = baselineRows(rows);
   for (const row of rows) {
+    for (const cost of guardedCosts(row)) findings.push(...judgeCost(row.name, cost, baseline, processors));
     const measured = now[row.name];
     if (row.kind !== 'load' || measured === undefined) continue;
     const before = baseline.rows[row.name];
@@ -76,32 +103,47 @@ export function compareWithBaseline(rows: readonly RowResult[], baseline: Baseli
     const ownFall = processors === baseline.processors ? 1 - measured.own / before.own : 1;
     const fall = Math.min(ratioFall, ownFall);
     const noise = Math.max(measured.noise, before.noise);
-    judge(findings, row.name, 'throughput', fall, THROUGHPUT_FALL_MAX, noise, measured.throughput, before.throughput);
+    const figures = `${measured.throughput} times the limit, baseline ${before.throughput}`;
+    findings.push(...judge(row.name, 'throughput', fall, THROUGHPUT_FALL_MAX, noise, figures));
     for (const what of ['p50', 'p99'] as const) {
       const [value, reference] = [measured[what], before[what]];
       if (value === undefined || reference === undefined) continue;
       const rise = value / reference - 1;
       const { own, limit } = sidesOf(row)!;
       const latencyNoise = noiseOf(latencies(own, what), latencies(limit, what));
-      judge(findings, row.name, what, rise, LATENCY_RISE_MAX, latencyNoise, value, reference);
+      const latency = `${value} times the limit, baseline ${reference}`;
+      findings.push(...judge(row.name, what, rise, TIME_RISE_MAX, latencyNoise, latency));
     }
   }
   return findings;
 }
 
+function judgeCost(row: string, cost: Cost, baseline: Baseline, processors: string): GateFinding[] {
+  const unknown = (said: string): GateFinding[] => [{ row, what: cost.name, verdict: 'unknown', said }];
+  const before = baseline.costs?.[row]?.[cost.name];
+  if (before === undefined) return unknown('is not in the baseline');
+  const now = summaryOf(cost);
+  const rises: number[] = [];
+  if (now.ratio !== undefined && before.ratio !== undefined) rises.push(now.ratio / before.ratio - 1);
+  if (cost.isMemory || processors === baseline.processors) rises.push(now.own / before.own - 1);
+  if (rises.length === 0) return unknown('the baseline is from other processors');
+  const riseMax = cost.isMemory ? MEMORY_RISE_MAX : TIME_RISE_MAX;
+  const text = ({ own, ratio }: BaselineCost): string => (ratio === undefined ? `${own}` : `${own} (ratio ${ratio})`);
+  const noise = Math.max(now.noise, before.noise);
+  return judge(row, cost.name, Math.min(...rises), riseMax, noise, `${text(now)}, baseline ${text(before)}`);
+}
+
 function judge(
-  findings: GateFinding[],
   row: string,
-  what: 'throughput' | 'p50' | 'p99',
+  what: string,
   change: number,
   changeMax: number,
   noise: number,
-  value: number,
-  reference: number,
-): void {
-  const said = `${value} times the limit, baseline ${reference}, noise ${(noise * 100).toFixed(0)} %`;
-  if (change > Math.max(changeMax, noise)) findings.push({ row, what, verdict: 'worse', said });
-  else if (noise > changeMax) findings.push({ row, what, verdict: 'inconclusive', said });
+  figures: string,
+): GateFinding[] {
+  const said = `${figures}, noise ${(noise * 100).toFixed(0)} %`;
+  if (change > Math.max(changeMax, noise)) return [{ row, what, verdict: 'worse', said }];
+  return noise > changeMax ? [{ row, what, verdict: 'inconclusive', said }] : [];
 }
 
 interface Sides {

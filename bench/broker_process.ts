@@ -20,8 +20,10 @@ export interface BrokerOptions {
   /** Options for Node itself. */
   readonly nodeOptions: readonly string[];
   readonly countViews: boolean;
-  /** Root of the broker's source, if not this repository. Such a broker runs without the probe. */
+  /** Root of the broker's source, if not this repository. */
   readonly tree?: string;
+  /** Whether to load the probe. Default: only into the sources of this repository. */
+  readonly probed?: boolean;
   /** Program to start, relative to the tree. Default: the launcher in `src/`. */
   readonly entry?: string;
   /** Data directory left by an earlier broker of the bench. `stop` removes it too. */
@@ -39,7 +41,7 @@ export class BrokerProcess {
   private constructor(options: BrokerOptions) {
     this.#dataDirectory = options.dataDirectory ?? mkdtempSync(join(options.directory, 'broker-'));
     const entry = join(options.tree ?? REPOSITORY, options.entry ?? 'src/cli/launch.cjs');
-    this.probed = options.tree === undefined && options.entry === undefined;
+    this.probed = options.probed ?? (options.tree === undefined && options.entry === undefined);
     const probe = this.probed ? ['--import', PROBE] : [];
     const program = ['--port', '0', '--data-dir', this.#dataDirectory, '--shards', String(options.shards)];
     for (const override of options.overrides) program.push('--override', override);

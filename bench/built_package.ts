@@ -4,6 +4,9 @@ import { cpSync, mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { REPOSITORY } from './broker_process.ts';
 
+/** The program of the built package, relative to its root. */
+export const BUILT_ENTRY = 'dist/launch.cjs';
+
 /** Builds into a new directory `package` and returns its path. `dist/` is in there. Takes about a second. */
 export function buildPackage(directory: string): string {
   const tree = join(directory, 'package');

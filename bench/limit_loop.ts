@@ -3,12 +3,16 @@
  * produce it writes what the sockets receive to a file and sends one response per frame length received. For fetch it
  * sends a piece of a file per request. For a tail consumer it sends what the producer has just written. All frames of a
  * run have the same length and the responses are built beforehand, so it reads no field of a frame, except the API key
- * of the first frame on a connection. No broker in one Node thread can be faster, so reports show each broker's figures
- * next to these.
+ * of the first frame on a connection. Reports show each broker's figures next to these.
+ *
+ * For each batch with zstd it also runs libzstd, because every broker must do that to check the records. It always copies
+ * fetched records, so a broker that sends large fetches from their files can be faster.
  */
 import { closeSync, ftruncateSync, openSync, readSync, writeSync } from 'node:fs';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
+import { createCodecs } from '../src/platform/codecs.ts';
 import { lateForeignFunctions } from '../src/platform/foreign_functions.ts';
+import { CODEC_ZSTD } from '../src/protocol/record_batch.ts';
 import { AnswerRun, CORRELATION_AT } from './answer_run.ts';
 import { readInto } from './bare_socket.ts';
 
@@ -25,6 +29,8 @@ export interface AppendPlan {
    * Maximum bytes of one write. It decides how the kernel allocates page cache, so it must be the same as the broker's.
    */
   readonly writeBytesMax: number;
+  /** The compressed records of a batch in base64 if it uses zstd, or an empty string. */
+  readonly zstdRecords: string;
 }
 
 /** How to answer fetches with pieces of a file. */
@@ -88,12 +94,22 @@ const zeros = Buffer.alloc(64 * 1024);
 const RESERVED_BYTES = 4 * 1024 * 1024;
 const PADDED_WRITE_MAX = 128 * 1024;
 
+const codecs = createCodecs(null);
+
+function decompress(zstdRecords: Buffer, times: number): void {
+  for (let time = 0; time < times; time++) {
+    const plain = codecs.decompress(CODEC_ZSTD, zstdRecords, 0, zstdRecords.length, 16 << 20);
+    if (!(plain instanceof Uint8Array)) throw new Error('the batch cannot be decompressed');
+  }
+}
+
 /** `written` is called with the number of frames that were completed and the new end of the file. */
 function socketToFile(
   plan: AppendPlan,
   descriptor: number,
 ): (written: (count: number, end: number) => void) => Receiver {
   const answers = new AnswerRun(Buffer.from(plan.answer, 'base64'), plan.inFlight);
+  const zstdRecords = Buffer.from(plan.zstdRecords, 'base64');
   const growth = new FileGrowth(descriptor);
   let position = 0;
   return (written) => {
@@ -109,6 +125,7 @@ function socketToFile(
         partial += length;
         const count = Math.floor(partial / plan.frameBytes);
         if (count === 0) return;
+        if (zstdRecords.length > 0) decompress(zstdRecords, count);
         growth.prepare(position + filled, plan.frameBytes);
         for (let at = 0; at < filled; at += plan.writeBytesMax) {
           position += writeSync(descriptor, landing, at, Math.min(plan.writeBytesMax, filled - at), position);
@@ -136,6 +153,7 @@ function fileToSocket(plan: ReadPlan, descriptor: number): () => Receiver {
       destination: () => landing,
       received(length, socket) {
         partial += length;
+        socket.cork();
         for (; partial >= plan.frameBytes; partial -= plan.frameBytes) {
           const answer = free.pop() ?? Buffer.concat([head, Buffer.alloc(plan.recordsBytes), tail]);
           answer.writeInt32BE(answered++ % plan.inFlight, CORRELATION_AT);
@@ -143,6 +161,7 @@ function fileToSocket(plan: ReadPlan, descriptor: number): () => Receiver {
           position += readSync(descriptor, answer, head.length, plan.recordsBytes, position);
           socket.write(answer, () => free.push(answer));
         }
+        socket.uncork();
       },
     };
   };

@@ -18,7 +18,7 @@ import {
   produceHead,
   type TopicName,
 } from './load/frames.ts';
-import { buildBatch, type BuiltBatch } from './load/record_batch.ts';
+import { BATCH_OVERHEAD, buildBatch, type BuiltBatch } from './load/record_batch.ts';
 import type { LoadRow } from './rows.ts';
 import { jobOf, type Target } from './targets.ts';
 
@@ -132,5 +132,6 @@ function appendPlan(row: LoadRow, topic: TopicName, batch: BuiltBatch): AppendPl
     answer: produceAnswer(VERSIONS.produce, topic).toString('base64'),
     inFlight: row.inFlight,
     writeBytesMax: Math.max(WRITE_BYTES_MAX, frameBytes),
+    zstdRecords: row.compression === 'zstd' ? batch.bytes.subarray(BATCH_OVERHEAD).toString('base64') : '',
   };
 }

@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { defaultShards } from '../src/config/build_node_config.ts';
 import { git } from './base_tree.ts';
-import { baselineRows, compareWithBaseline, type Baseline } from './baseline.ts';
+import { baselineCosts, baselineRows, compareWithBaseline, type Baseline } from './baseline.ts';
 import { runCountGate } from './count_gate.ts';
 import type { BrokerAddress } from './load/session.ts';
 import { runMatrix } from './matrix.ts';
@@ -27,7 +27,7 @@ const USAGE = `Usage: npm run bench -- [options]
 Measures this broker and, for comparison, the machine's own limit: a bare Node program that moves the same bytes.
 
 What to measure
-  (no option)              every row, in about ten minutes; writes a table, and a JSON file and an HTML page to bench/results/
+  (no option)              every row, in about half an hour; writes a table, and a JSON file and an HTML page to bench/results/
   --only PATTERN           only rows whose name matches this regular expression
   --full                   also every combination of batch size, partitions, connections, acks and compression; takes hours
   --seconds N (2)          length of each run
@@ -238,12 +238,19 @@ function readBaseline(): Baseline | null {
 
 /** Writes the ratios of the measured rows to the baseline and keeps those of the others. */
 function writeBaseline(rows: readonly RowResult[]): void {
-  const before = readBaseline()?.rows ?? {};
+  const before = readBaseline();
   const known = new Set(benchRows.map((row) => row.name));
-  const kept = Object.entries({ ...before, ...baselineRows(rows) }).filter(([name]) => known.has(name));
+  const ofKnownRows = <Value>(byRow: Record<string, Value>): Record<string, Value> =>
+    Object.fromEntries(Object.entries(byRow).filter(([name]) => known.has(name)));
   const commit = git('rev-parse', '--short=12', 'HEAD') ?? 'unknown';
   const when = new Date().toISOString().slice(0, 10);
-  const baseline: Baseline = { commit, when, processors: processors(), rows: Object.fromEntries(kept) };
+  const baseline: Baseline = {
+    commit,
+    when,
+    processors: processors(),
+    rows: ofKnownRows({ ...before?.rows, ...baselineRows(rows) }),
+    costs: ofKnownRows({ ...before?.costs, ...baselineCosts(rows) }),
+  };
   writeFileSync(BASELINE, `${JSON.stringify(baseline, null, 2)}\n`);
   console.log(BASELINE);
 }

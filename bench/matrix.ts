@@ -1,7 +1,7 @@
 /** Runs the chosen rows one after the other, each against its targets, and collects the results. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { buildPackage } from './built_package.ts';
+import { buildPackage, BUILT_ENTRY } from './built_package.ts';
 import { KafkaProcess } from './kafka_process.ts';
 import { LimitTarget } from './limit_target.ts';
 import { GeneratorProcess } from './load/client.ts';
@@ -15,17 +15,17 @@ import { COMPACTION_SETTING } from './states/compaction.ts';
 import { RETENTION_SETTINGS } from './states/retention.ts';
 import { measureLimit, measureState, type StateFigures } from './states/states.ts';
 import { BuiltSubject, KafkaSubject, OtherSubject, type Subject } from './states/subject.ts';
-import { BrokerTarget, type Target } from './targets.ts';
+import { BrokerTarget, type OwnOptions, type Target } from './targets.ts';
 
 /** Maximum bytes that one run may write, including its warm-up. */
 const RUN_BYTES = 512 * 2 ** 20;
 const WARM_UP_SECONDS = 0.3;
-/** Load on each row before the first measured run, so that V8 has compiled the broker's code. */
-const FIRST_SECONDS = 0.7;
+/** Load on each row before the first measured run, for each shard, so that V8 has compiled the shard's code. */
+const FIRST_SECONDS_A_SHARD = 4;
+/** The same for each thread of the limit loop, which has little code. */
+const FIRST_SECONDS_A_THREAD = 0.7;
 /** The same on the loads whose highest speed is not known yet. */
 const SPEED_WARM_UP_SECONDS = 3;
-/** The same per shard for rows that compare shard counts. Each shard compiles for itself, and they share two cores. */
-const FIRST_SECONDS_A_SHARD = 4;
 /**
  * Unmeasured runs of rows with many targets. In the first rounds, targets reuse memory that other targets have freed,
  * which costs more.
@@ -53,9 +53,9 @@ export interface MatrixOptions {
 export async function runMatrix(options: MatrixOptions, progress: Progress): Promise<RowResult[]> {
   const directory = mkdtempSync(join(options.directory, 'millrace-bench-'));
   const generator = new GeneratorProcess();
-  const matrix = new Matrix(options, directory, generator, progress);
   let kafka: KafkaProcess | null = null;
   try {
+    const matrix = new Matrix(options, directory, generator, progress);
     if (options.kafka !== null) {
       progress.note('starting Apache Kafka');
       kafka = await KafkaProcess.create(options.kafka, directory);
@@ -94,12 +94,15 @@ class Matrix {
   readonly #generator: GeneratorProcess;
   readonly #progress: Progress;
   readonly #bounds: MeasureBounds;
+  /** The built package, because that is what people deploy. */
+  readonly #tree: string;
 
   constructor(options: MatrixOptions, directory: string, generator: GeneratorProcess, progress: Progress) {
     this.#options = options;
     this.#directory = directory;
     this.#generator = generator;
     this.#progress = progress;
+    this.#tree = buildPackage(directory);
     const pages = new PagePool(directory, RUN_BYTES);
     this.#bounds = { seconds: options.seconds, warmUpSeconds: WARM_UP_SECONDS, pages };
   }
@@ -147,8 +150,9 @@ class Matrix {
     return results;
   }
 
-  #own(shards: number): { directory: string; shards: number; overrides: readonly string[] } {
-    return { directory: this.#directory, shards, overrides: this.#options.overrides };
+  #own(shards: number): OwnOptions {
+    const program = { tree: this.#tree, entry: BUILT_ENTRY, probed: true };
+    return { ...program, directory: this.#directory, shards, overrides: this.#options.overrides };
   }
 
   /**
@@ -169,13 +173,13 @@ class Matrix {
       for (const group of acrossShards ? rows.map((row) => [row]) : [atFullSpeed]) {
         for (const [index, target] of targets.entries()) {
           const other = index > 0 && target.counted === null;
-          const first = acrossShards ? FIRST_SECONDS_A_SHARD * SHARD_COUNTS[index]! : FIRST_SECONDS;
-          if (other) this.#progress.note(`warming ${target.name} for ${warmUp} s`);
+          const first = FIRST_SECONDS_A_SHARD * (acrossShards ? SHARD_COUNTS[index]! : 1);
+          this.#progress.note(`warming ${target.name}`);
           await this.#warm(group, target, other ? Math.max(first, warmUp / group.length) : first);
         }
         // The limit loop with a single thread needs no warm-up, because it has hardly any code to compile.
         for (const [index, limit] of limits.entries()) {
-          if (index > 0) await this.#warm(group, limit, FIRST_SECONDS * threads[index]!);
+          if (index > 0) await this.#warm(group, limit, FIRST_SECONDS_A_THREAD * threads[index]!);
         }
         const all = [...targets, ...limits];
         for (let round = acrossShards ? UNCOUNTED_ROUNDS : 0; round > 0; round--) {
@@ -220,15 +224,13 @@ class Matrix {
   }
 
   async #states(rows: readonly StateRow[], other: Subject | null): Promise<StateRowResult[]> {
-    this.#progress.note('building the package');
-    const tree = buildPackage(this.#directory);
     const loads = benchRows.filter((row) => row.kind === 'load').filter((row) => !row.acrossShards && !row.atHalfSpeed);
     const tools = { loads, generator: this.#generator, directory: this.#directory, pages: this.#bounds.pages };
     const results: StateRowResult[] = [];
     for (const row of rows) {
       const shards = row.state === 'loaded' ? row.count : this.#options.shards;
       const settings = [...STATE_SETTINGS, ...(row.settings ?? []), ...this.#options.overrides];
-      const own = new BuiltSubject(this.#directory, tree, shards, settings);
+      const own = new BuiltSubject(this.#directory, this.#tree, shards, settings);
       const limit = await this.#repeat(row, 'limit', () => measureLimit(row, shards, tools));
       const targets: StateTarget[] = [];
       for (const subject of other === null ? [own] : [own, other]) {

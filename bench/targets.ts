@@ -106,7 +106,7 @@ export class BrokerTarget implements Target {
 }
 
 export type OwnOptions = Pick<BrokerOptions, 'directory' | 'shards' | 'overrides'> &
-  Partial<Pick<BrokerOptions, 'tree' | 'entry' | 'dataDirectory'>>;
+  Partial<Pick<BrokerOptions, 'tree' | 'entry' | 'probed' | 'dataDirectory'>>;
 
 export function jobOf(
   row: LoadRow,

@@ -12,6 +12,7 @@ export const ApiKey = {
   apiVersions: 18,
   createTopics: 19,
   deleteTopics: 20,
+  createPartitions: 37,
 } as const;
 
 export const PRODUCE_VERSIONS = { min: 9, max: 13 } as const;
@@ -169,6 +170,21 @@ export function createTopicFrame(
   writer.unsignedVarint(entries.length + 1);
   for (const [key, value] of entries) writer.compactString(key).compactString(value).noTags();
   return sized(writer.noTags().int32(30_000).int8(0).noTags());
+}
+
+/** Asks for a topic to have `partitions` in all. */
+export function createPartitionsFrame(correlationId: number, name: string, partitions: number): Buffer {
+  const writer = begin(ApiKey.createPartitions, 3, correlationId).unsignedVarint(2).compactString(name);
+  return sized(writer.int32(partitions).unsignedVarint(0).noTags().int32(30_000).int8(0).noTags());
+}
+
+export function checkCreatePartitions(answer: Buffer): void {
+  const reader = new WireReader(answer, 8);
+  reader.skipTags();
+  reader.int32();
+  reader.unsignedVarint();
+  reader.compactString();
+  refuse('CreatePartitions', reader.int16(), reader.compactString());
 }
 
 export function checkCreateTopic(answer: Buffer): void {

@@ -1,7 +1,9 @@
 /** Creates a topic with many partitions and writes to each of them once. */
 import { Connection, type AnswerSink } from '../load/connection.ts';
 import {
+  checkCreatePartitions,
   checkCreateTopic,
+  createPartitionsFrame,
   createTopicFrame,
   metadataFrame,
   PRODUCE_TAIL,
@@ -13,6 +15,8 @@ import {
 import { buildBatch } from '../load/record_batch.ts';
 import { deleteTopic, exchange, negotiate, type BrokerAddress } from '../load/session.ts';
 
+/** Brokers refuse a request that needs more than 10,000 metadata records. */
+const PARTITIONS_PER_REQUEST = 9000;
 const IN_FLIGHT = 64;
 const POLL_MS = 50;
 const LIMIT_MS = 180_000;
@@ -31,7 +35,12 @@ export async function makeAndWritePartitions(address: BrokerAddress, count: numb
   const name = `bench-partitions-${process.pid}-${Date.now()}`;
   const versions = await negotiate(address);
   const startMs = performance.now();
-  checkCreateTopic(await exchange(address, createTopicFrame(0, name, count, { 'file.delete.delay.ms': '1' })));
+  let made = Math.min(count, PARTITIONS_PER_REQUEST);
+  checkCreateTopic(await exchange(address, createTopicFrame(0, name, made, { 'file.delete.delay.ms': '1' })));
+  while (made < count) {
+    made = Math.min(count, made + PARTITIONS_PER_REQUEST);
+    checkCreatePartitions(await exchange(address, createPartitionsFrame(0, name, made)));
+  }
   const topic = await leaders(address, name, count, startMs + LIMIT_MS);
   const createdMs = performance.now() - startMs;
   await writeEach(address, versions.produce, topic, count);

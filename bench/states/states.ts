@@ -24,7 +24,7 @@ const REST_SECONDS = 5;
 /** Time after the start before a broker counts as idle, because it defers some work. */
 const REST_AFTER_MS = 2000;
 const LOADED_SECONDS = 0.5;
-/** Apache Kafka refuses to create more partitions with one request. */
+/** Apache Kafka would need minutes to create, restart with and delete more partitions. */
 const KAFKA_PARTITIONS_MAX = 10_000;
 /** Open files that a broker needs besides one for each partition. */
 const SPARE_DESCRIPTORS = 2000;

@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { BrokerProcess } from '../broker_process.ts';
+import { BUILT_ENTRY } from '../built_package.ts';
 import type { KafkaProcess } from '../kafka_process.ts';
 import type { BrokerAddress } from '../load/session.ts';
 import { readResidentMemory } from '../measure/proc_stat.ts';
@@ -41,13 +42,7 @@ export class BuiltSubject implements Subject {
   readonly #entry: string;
 
   /** `entry` is the program to start, relative to `tree`. */
-  constructor(
-    directory: string,
-    tree: string,
-    shards: number,
-    overrides: readonly string[],
-    entry = 'dist/launch.cjs',
-  ) {
+  constructor(directory: string, tree: string, shards: number, overrides: readonly string[], entry = BUILT_ENTRY) {
     this.#entry = entry;
     this.#directory = directory;
     this.#tree = tree;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { baselineRows, compareWithBaseline, type Baseline } from '../../bench/baseline.ts';
-import type { LoadRowResult, Measurement } from '../../bench/result.ts';
+import { baselineCosts, baselineRows, compareWithBaseline, type Baseline } from '../../bench/baseline.ts';
+import type { LoadRowResult, Measurement, RowResult } from '../../bench/result.ts';
 
 function run(requests: number, p50: number, p99: number): Measurement {
   return {
@@ -94,4 +94,46 @@ test('on the same processors, a faster limit alone does not make a row worse', (
 
 test('a row that is missing in the baseline is reported', () => {
   assert.deepEqual(verdicts([{ ...row(same(500), false), name: 'new' }]), ['row unknown']);
+});
+
+function state(name: string, figure: string, unit: string, own: number, limit?: number): RowResult {
+  const target = (of: string, value: number) => ({ name: of, figures: [{ name: figure, unit, values: [value] }] });
+  const targets = [target('millrace', own), ...(limit === undefined ? [] : [target('limit', limit)])];
+  return { kind: 'state', name, title: '', targets };
+}
+
+function costVerdicts(before: RowResult, now: RowResult, processors = 'here'): string[] {
+  const written = { ...baseline, processors: 'here', costs: baselineCosts([before]) };
+  return compareWithBaseline([now], written, processors).map(({ verdict }) => verdict);
+}
+
+test('a start may take 30 % longer, and more if the bare Node does too', () => {
+  const start = (own: number, limit: number) => state('start', 'CPU', 'ms', own, limit);
+  assert.deepEqual(costVerdicts(start(200, 80), start(255, 80)), []);
+  assert.deepEqual(costVerdicts(start(200, 80), start(265, 80)), ['worse']);
+  assert.deepEqual(costVerdicts(start(200, 80), start(400, 160)), []);
+});
+
+test('memory may rise by 15 %, on any processor', () => {
+  const memory = (own: number) => state('memory', 'resident memory', 'MiB', own);
+  assert.deepEqual(costVerdicts(memory(100), memory(114), 'elsewhere'), []);
+  assert.deepEqual(costVerdicts(memory(100), memory(116), 'elsewhere'), ['worse']);
+});
+
+test('CPU time without a limit is compared on the same processors only', () => {
+  const replicas = (own: number) => state('replication', 'CPU for 1 GB, 1 MiB', 's', own);
+  assert.deepEqual(costVerdicts(replicas(3), replicas(4)), ['worse']);
+  assert.deepEqual(costVerdicts(replicas(3), replicas(4), 'elsewhere'), ['unknown']);
+});
+
+test('several shards are compared with one', () => {
+  const shards = (one: number, two: number): RowResult => ({
+    ...row([], false),
+    targets: [
+      { name: '1 shard', repetitions: same(one) },
+      { name: '2 shards', repetitions: same(two) },
+    ],
+  });
+  assert.deepEqual(costVerdicts(shards(1000, 800), shards(500, 400)), []);
+  assert.deepEqual(costVerdicts(shards(1000, 800), shards(1000, 600)), ['worse']);
 });
