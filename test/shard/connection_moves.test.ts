@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { shardOf } from '../../src/control/shard_of_replica.ts';
 import { produceRequest, produceResponse } from '../../src/protocol/schema/00_produce.ts';
 import { fetchRequest, fetchResponse } from '../../src/protocol/schema/01_fetch.ts';
 import { createTopicsRequest, createTopicsResponse } from '../../src/protocol/schema/19_create_topics.ts';
 import { makeBatch } from '../log/batches.ts';
 import type { SimClientConnection } from '../simulation/sim_client.ts';
+import { simKernels } from '../simulation/sim_kernels.ts';
 import { SmallNode } from './small_node.ts';
 
 const PRODUCE = { request: produceRequest, response: produceResponse, version: 12 };
@@ -14,12 +16,24 @@ const MANY = 30;
 /** A node with clients that write to the same topic. */
 class ProducersOfNode extends SmallNode {
   #nextOffset = 0;
+  readonly #topicId: string;
+  readonly #shards: number;
 
   constructor(shards: number, partitions: number) {
     super({ shards });
     const topic = { name: 'orders', numPartitions: partitions, replicationFactor: 1, assignments: [], configs: [] };
     const creation = { request: createTopicsRequest, response: createTopicsResponse, version: 7 };
-    assert.equal(this.ask(creation, { topics: [topic] }).topics[0]!.errorCode, 0);
+    const { errorCode, topicId } = this.ask(creation, { topics: [topic] }).topics[0]!;
+    assert.equal(errorCode, 0);
+    this.#topicId = topicId;
+    this.#shards = shards;
+  }
+
+  ownerOf(partition: number): number {
+    const key = Buffer.alloc(20);
+    key.write(this.#topicId, 'base64url');
+    key.writeInt32BE(partition, 16);
+    return shardOf(simKernels.xxhash(key, 0, key.length), this.#shards);
   }
 
   /** Writes one batch after the other. Each must get the next offset of partition 0. */
@@ -66,11 +80,11 @@ test('connections move once to the shard that owns the partition to which they w
 });
 
 test('a connection stays if it writes to partitions of several shards, or if its client has fetched', () => {
-  const node = new ProducersOfNode(2, 8);
+  const node = new ProducersOfNode(2, 16);
+  const elsewhere = Array.from({ length: 16 }, (_, partition) => node.ownerOf(partition)).indexOf(1 - node.ownerOf(0));
   const clients = connectOnAll(node, 2);
   for (const client of clients) {
-    for (let round = 0; round < MANY; round++)
-      for (let partition = 0; partition < 8; partition++) node.write(client, 1, partition);
+    for (let round = 0; round < MANY; round++) for (const partition of [0, elsewhere]) node.write(client, 1, partition);
   }
   assert.equal(node.node.host.handOvers, 0);
 
