@@ -79,9 +79,10 @@ export class FetchReading {
     const bytesAhead = host.reader.bytesAhead(row, position);
     const wanted = this.#room(plan, at, position.batchBytes, bytesAhead);
     if (wanted === 0) return true;
-    // A consumer at the end of the log does not know the size of the next batch, but it fits if everything does.
-    const firstBatchFits = position.batchBytes > 0 || wanted === bytesAhead;
-    const isSentFromFile = wanted >= host.answers.sentFileBytesMin && firstBatchFits;
+    // The size of the first batch is unknown if the reader was at the high watermark. The batch fits if all bytes ahead
+    // do. But a range ends at the high watermark, and a follower that never got further could not join the ISR.
+    const getsEverything = wanted === bytesAhead && end <= row.highWatermark;
+    const isSentFromFile = wanted >= host.answers.sentFileBytesMin && (position.batchBytes > 0 || getsEverything);
     if (isSentFromFile && this.#takeRange(request, plan, at, wanted, host)) return true;
     const room = wanted < bytesAhead ? withoutExcess(wanted, position.batchBytes) : wanted;
     const piece = host.answers.take(HEADROOM + room + TAILROOM);

@@ -1,9 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { FetchPlan } from '../../src/api/fetch_plan.ts';
+import { FetchReading } from '../../src/api/fetch_reading.ts';
+import type { ApiHost } from '../../src/api/host.ts';
+import type { Request } from '../../src/api/request.ts';
+import { ReadPosition } from '../../src/log/read_position.ts';
 import { produceRequest, produceResponse } from '../../src/protocol/schema/00_produce.ts';
 import { fetchRequest, fetchResponse } from '../../src/protocol/schema/01_fetch.ts';
 import { createTopicsRequest, createTopicsResponse } from '../../src/protocol/schema/19_create_topics.ts';
-import { makeBatch } from '../log/batches.ts';
+import { inArena, makeBatch } from '../log/batches.ts';
+import { LogMachine, readMemory, slot } from '../log/log_machine.ts';
 import { SmallNode } from '../shard/small_node.ts';
 import { SimEndpoint } from '../simulation/sim_endpoint.ts';
 
@@ -34,5 +40,33 @@ test('a consumer at the end of a log gets each new large batch from its file', (
     // The broker sets the offset and the leader epoch in the first 16 bytes.
     assert.deepEqual([...responses[0]!.partitions[0]!.records!.subarray(16)], [...records.subarray(16)]);
     if (batch > 0) assert.equal(mock.callCount(), 1);
+  }
+});
+
+test('a follower that keeps up reads beyond the high watermark, because it could not join the ISR otherwise', () => {
+  const machine = new LogMachine(1);
+  const log = machine.open();
+  const position = new ReadPosition();
+  const answers = { room: 1 << 20, sentFileBytesMin: 1, take: readMemory };
+  const host = { table: machine.table, reader: machine.reader(), readPosition: () => position, answers };
+  for (let offset = 0; offset < 6; offset += 2) {
+    const { memory, start, end } = inArena(
+      [offset, offset + 1].map((baseOffset) => makeBatch({ baseOffset, timestamps: [1] })),
+    );
+    log.stage(memory, start, end);
+    machine.commit(log);
+    machine.row.highWatermark = offset + 1;
+    machine.row.publish();
+    const plan = Object.assign(new FetchPlan(), { replicaId: 2, maxBytes: 1 << 20 });
+    plan.addTopic();
+    const at = plan.addPartition();
+    plan.slot[at] = slot;
+    plan.incarnation[at] = machine.row.incarnation;
+    plan.available[at] = 1;
+    plan.fetchOffset[at] = offset;
+    plan.maxBytesOf[at] = 1 << 20;
+    const reading = new FetchReading(machine.snapshot(), () => {});
+    reading.begin({ pieces: [] } as unknown as Request, plan, host as unknown as ApiHost);
+    assert.equal(position.offset, log.logEndOffset);
   }
 });
