@@ -2,13 +2,6 @@
  * What is used of packages with native or wasm code, and no more. Each is loaded by one file of `src/platform/`,
  * which has a fall-back for the native ones and says so once when it is taken.
  */
-declare module 'xxhash-wasm' {
-  interface XxHash {
-    /** xxHash64 as an unsigned BigInt; `input` is copied into the module's memory and may be shared memory. */
-    h64Raw(input: Uint8Array, seed?: bigint): bigint;
-  }
-  export default function xxhash(): Promise<XxHash>;
-}
 
 declare module 'lz4-napi' {
   /** One LZ4 block behind the length of its input (uint32, little-endian). */

@@ -54,7 +54,7 @@ Gates: exit with code 1 and name what got worse
   --pairs N (7)            with --quick: pairs of runs for each row
   --others CORES (${TIME_LIMITS.othersMax})     with --quick: if other programs use more cores than this, the result is "inconclusive"
   --gate                   compare every row with bench/baseline.json; needs a quiet machine; meant for releases
-  --update-baseline        measure the rows and write their ratios to bench/baseline.json
+  --update-baseline        measure the rows and write their ratios and costs to bench/baseline.json
 
 Rows: ${benchRows.map((row) => row.name).join(', ')}`;
 
@@ -236,7 +236,7 @@ function readBaseline(): Baseline | null {
   return existsSync(BASELINE) ? (JSON.parse(readFileSync(BASELINE, 'utf8')) as Baseline) : null;
 }
 
-/** Writes the ratios of the measured rows to the baseline and keeps those of the others. */
+/** Writes the ratios and costs of the measured rows to the baseline and keeps those of the others. */
 function writeBaseline(rows: readonly RowResult[]): void {
   const before = readBaseline();
   const known = new Set(benchRows.map((row) => row.name));

@@ -21,10 +21,10 @@ import { BrokerTarget, type OwnOptions, type Target } from './targets.ts';
 const RUN_BYTES = 512 * 2 ** 20;
 const WARM_UP_SECONDS = 0.3;
 /** Load on each row before the first measured run, for each shard, so that V8 has compiled the shard's code. */
-const FIRST_SECONDS_A_SHARD = 4;
+const SHARD_WARM_UP_SECONDS = 4;
 /** The same for each thread of the limit loop, which has little code. */
-const FIRST_SECONDS_A_THREAD = 0.7;
-/** The same on the loads whose highest speed is not known yet. */
+const LIMIT_WARM_UP_SECONDS = 0.7;
+/** Warm-up for the loads whose highest speed is not known yet. */
 const SPEED_WARM_UP_SECONDS = 3;
 /**
  * Unmeasured runs of rows with many targets. In the first rounds, targets reuse memory that other targets have freed,
@@ -173,13 +173,13 @@ class Matrix {
       for (const group of acrossShards ? rows.map((row) => [row]) : [atFullSpeed]) {
         for (const [index, target] of targets.entries()) {
           const other = index > 0 && target.counted === null;
-          const first = FIRST_SECONDS_A_SHARD * (acrossShards ? SHARD_COUNTS[index]! : 1);
+          const first = SHARD_WARM_UP_SECONDS * (acrossShards ? SHARD_COUNTS[index]! : 1);
           this.#progress.note(`warming ${target.name}`);
           await this.#warm(group, target, other ? Math.max(first, warmUp / group.length) : first);
         }
         // The limit loop with a single thread needs no warm-up, because it has hardly any code to compile.
         for (const [index, limit] of limits.entries()) {
-          if (index > 0) await this.#warm(group, limit, FIRST_SECONDS_A_THREAD * threads[index]!);
+          if (index > 0) await this.#warm(group, limit, LIMIT_WARM_UP_SECONDS * threads[index]!);
         }
         const all = [...targets, ...limits];
         for (let round = acrossShards ? UNCOUNTED_ROUNDS : 0; round > 0; round--) {

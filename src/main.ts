@@ -20,7 +20,7 @@ import { exitNow } from './platform/exit.ts';
 import { logToTerminal, terminalOfErrors } from './platform/log.ts';
 import { commandUrl, programVersion } from './platform/program_files.ts';
 import { giveBackAfterStart } from './platform/spare_heap.ts';
-import { trimWhenGrown } from './platform/spare_memory.ts';
+import { trimAllocatorWhenGrown } from './platform/allocator_trimming.ts';
 import { onShellKilled } from './platform/parent_shell.ts';
 import { onSignals } from './platform/signals.ts';
 import { StandardOutput } from './platform/standard_output.ts';
@@ -112,7 +112,7 @@ async function start(options: StartOptions): Promise<void> {
       if (output.failure !== null) log.warn('cannot write to standard output', { why: output.failure.message });
       flushCompileCache();
       keepCodeAfterStart();
-      trimWhenGrown();
+      trimAllocatorWhenGrown();
     },
     failed: fail,
     stopped() {

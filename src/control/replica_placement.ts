@@ -361,7 +361,7 @@ export class ReplicaPlacement {
     const view = new DataView(this.#key.buffer);
     for (let word = 0; word < 4; word++) view.setInt32(word * 4, topic.idWords[word]!);
     view.setInt32(16, partition);
-    const hash = this.#options.ports.kernels.xxhash(this.#key, 0, this.#key.length);
+    const hash = this.#options.ports.kernels.xxh32(this.#key, 0, this.#key.length);
     return 1 + shardOf(hash, this.#options.config.shards);
   }
 

@@ -60,6 +60,6 @@ const LZ4_CHECKSUM_AT = 6;
  */
 function withRightHeader(bytes: Uint8Array, start: number, kernels: Kernels): Uint8Array {
   const at = start + LZ4_CHECKSUM_AT;
-  if (at >= bytes.length || bytes[at] !== ((kernels.xxhash(bytes, start, at) >>> 8) & 0xff)) return bytes;
-  return bytes.with(at, (kernels.xxhash(bytes, start + LZ4_FLAGS_AT, at) >>> 8) & 0xff);
+  if (at >= bytes.length || bytes[at] !== ((kernels.xxh32(bytes, start, at) >>> 8) & 0xff)) return bytes;
+  return bytes.with(at, (kernels.xxh32(bytes, start + LZ4_FLAGS_AT, at) >>> 8) & 0xff);
 }

@@ -62,9 +62,10 @@ export class ReceivedFrames {
     if (length < FRAME_BYTES_MIN || length > this.#bytesMax) return false;
     // The operating system provides the pages of a large array only when they are written. So a node that declares a
     // length and sends nothing costs no memory.
+    const memory = this.#newMemory(FRAME_LENGTH_BYTES + length);
     // The frame gets the alignment that it has behind its length field in the landing buffer. Otherwise V8 would copy
     // shared memory byte by byte.
-    this.#frame = this.#newMemory(FRAME_LENGTH_BYTES + length).subarray(FRAME_LENGTH_BYTES);
+    this.#frame = memory.subarray(FRAME_LENGTH_BYTES);
     this.#frameBytes = 0;
     this.#lengthFieldBytes = 0;
     return true;
@@ -81,5 +82,5 @@ export class ReceivedFrames {
 
 /** Bytes of the correlation id, with which every response begins. Requests are longer. */
 const FRAME_BYTES_MIN = 4;
-/** If no more than this is missing, it goes through the landing buffer, so that one read can also bring later frames. */
+/** A rest of at most this length goes through the landing buffer, so that one read can also bring later frames. */
 const COPIED_BYTES_MAX = 1024;

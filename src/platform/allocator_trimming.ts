@@ -5,10 +5,10 @@ const CHECK_MS = 1000;
 const GROWTH_BYTES = 8 * 1024 * 1024;
 
 /**
- * Returns freed memory outside of the JavaScript heaps to the system whenever the process has grown. `malloc` keeps it
+ * Gives the free memory of `malloc` back to the system whenever the process has grown. `malloc` keeps it
  * otherwise: each of V8's four compiler threads would hold on to about 10 MiB after the first load.
  */
-export function trimWhenGrown(trim = (): void => lateForeignFunctions()?.trimAllocator()): void {
+export function trimAllocatorWhenGrown(trim = (): void => lateForeignFunctions()?.trimAllocator()): void {
   let leastBytes = Infinity;
   const check = (): void => {
     const bytes = residentBytes();

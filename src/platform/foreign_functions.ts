@@ -11,7 +11,7 @@ export interface ForeignFunctions {
    * same.
    */
   reserve(file: number, position: number, bytes: number): void;
-  /** Returns the free memory of `malloc` to the system. Does nothing with other C libraries than glibc. */
+  /** Gives the free memory of `malloc` back to the system. Does nothing with other C libraries than glibc. */
   trimAllocator(): void;
 }
 

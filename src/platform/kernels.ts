@@ -37,7 +37,7 @@ export function createKernels(): ThreadKernels {
     },
     readRecords: (bytes, start, end, count, run) =>
       checks === null ? 0 : checks.readRecords(bytes, start, end, count, run),
-    xxhash: xxh32,
+    xxh32,
     decodeText,
     encodeText: (text) => new Uint8Array(Buffer.from(text, 'utf8')),
   };

@@ -33,7 +33,7 @@ export interface Disk {
   removeDirectory(path: string): DiskError | null;
   /** Makes names that were created, renamed or removed in this directory survive a power failure. Blocks. */
   syncDirectory(path: string): DiskError | null;
-  /** Like `syncDirectory` without blocking, for a running shard that has created a segment. */
+  /** Like `syncDirectory`, but only opening and closing the directory block. For a running shard. */
   syncDirectoryLater(path: string, done: (error: DiskError | null) => void): void;
   exists(path: string): boolean;
   /** Returns when the file was last written, in milliseconds since 1970-01-01 UTC. */

@@ -15,7 +15,7 @@ export interface Kernels {
    */
   readRecords(bytes: Uint8Array, start: number, end: number, count: number, run: RecordRun): number;
   /** Returns the xxHash32 of `bytes[start, end)` with seed 0, as an unsigned integer. */
-  xxhash(bytes: Uint8Array, start: number, end: number): number;
+  xxh32(bytes: Uint8Array, start: number, end: number): number;
   /** Converts UTF-8 to text. Malformed sequences become U+FFFD. */
   decodeText(bytes: Uint8Array, start: number, end: number): string;
   /** Converts text to UTF-8. */

@@ -169,7 +169,7 @@ export class ConnectionGate {
 
   #hash(address: string): number {
     const bytes = this.#options.kernels.encodeText(address);
-    return this.#options.kernels.xxhash(bytes, 0, bytes.length) | 0;
+    return this.#options.kernels.xxh32(bytes, 0, bytes.length) | 0;
   }
 
   /** Closes a socket. Logs at most one line a second, so that many refusals do not flood the log. */

@@ -17,8 +17,8 @@ import type { SendBuffers } from './send_buffers.ts';
 export interface ConnectionsHost {
   /** Schedules a turn. */
   wake(): void;
-  /** Called when `hasWork` has become true. Schedules a turn, unless one is running, which checks `hasWork` at its end. */
-  listed(): void;
+  /** Schedules a turn unless one is running. A running turn checks `hasWork` at its end. */
+  wakeUnlessInTurn(): void;
   /** Runs a turn now, because much has been received since the last one. */
   crowded(): void;
   /** Releases the claim of a closed connection and abandons its requests. */
@@ -145,7 +145,7 @@ export class Connections {
     if (connection.queuedToRun || !connection.isOpen) return;
     connection.queuedToRun = true;
     this.#runnable.push(connection);
-    this.#host.listed();
+    this.#host.wakeUnlessInTurn();
   }
 
   /** Lists a connection whose oldest answer is complete. */
@@ -153,7 +153,7 @@ export class Connections {
     if (connection.queuedToSend || !connection.isOpen) return;
     connection.queuedToSend = true;
     this.#sendable.push(connection);
-    this.#host.listed();
+    this.#host.wakeUnlessInTurn();
   }
 
   /** Returns the connections with requests to begin. Those that are listed from now on come with the next call. */

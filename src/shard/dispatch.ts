@@ -61,14 +61,14 @@ export class Dispatcher {
     this.#reader = new ByteReader((bytes, start, end) => kernels.decodeText(bytes, start, end));
   }
 
-  /** True if connections that have waited for memory can continue. */
-  get hasWork(): boolean {
+  /** True while connections that have waited for memory can continue. */
+  get canResumeWaiting(): boolean {
     return this.#withoutRoom.size > 0 && !this.#buffers.isOverdrawn;
   }
 
   /** Begins requests of every connection that has some queued. */
   run(): void {
-    if (this.hasWork) {
+    if (this.canResumeWaiting) {
       for (const connection of this.#withoutRoom) this.#connections.run(connection);
       this.#withoutRoom.clear();
     }

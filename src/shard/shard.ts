@@ -187,7 +187,7 @@ export class Shard implements ChannelHandler {
     const buffers = new SendBuffers(config.network.arenaBytes);
     this.#connections = new Connections(config.network, arena, counters, buffers, clock, log, {
       wake: this.#wake,
-      listed: () => {
+      wakeUnlessInTurn: () => {
         if (!this.#isInTurn) this.wake();
       },
       crowded: this.#runTurn,
@@ -417,7 +417,10 @@ export class Shard implements ChannelHandler {
   /** Sleeps until a socket, another thread or a deadline wakes the shard, unless there is work. */
   #sleep(nowMs: number): void {
     const hasWork =
-      this.#connections.hasWork || this.#dispatcher.hasWork || this.#partitions.hasWork || this.#requests.hasWork;
+      this.#connections.hasWork ||
+      this.#dispatcher.canResumeWaiting ||
+      this.#partitions.hasWork ||
+      this.#requests.hasWork;
     if (hasWork) return this.wake();
     if (this.#turnIsDue) return;
     this.#memory.stage.enter(ASLEEP);

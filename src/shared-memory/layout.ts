@@ -59,7 +59,7 @@ export interface SharedGeometry {
  * | buffer | content | file |
  * | --- | --- | --- |
  * | stop | the stop word | stop_word.ts |
- * | stages | what each thread is doing, and since when | stages.ts |
+ * | stages | what each thread is doing | stages.ts |
  * | doorbells | one word per thread | doorbell.ts |
  * | rings | one ring per ordered pair of threads | ring.ts |
  * | notices | one set of changed partitions per thread | notices.ts |

@@ -9,7 +9,7 @@ import { assert } from '../base/assert.ts';
  * | 1 | stage, an index of `stageNames` |
  *
  * There is no version, because the words of a stuck thread do not change. The words of a running thread may belong to
- * two stages.
+ * two turns.
  */
 export const stageStride = 128;
 

@@ -20,7 +20,7 @@ function reference(key: number, shards: number): number {
 const keys = Array.from({ length: 10_000 }, (_, partition) => {
   const bytes = new Uint8Array(20);
   new DataView(bytes.buffer).setInt32(16, partition);
-  return simKernels.xxhash(bytes, 0, 20);
+  return simKernels.xxh32(bytes, 0, 20);
 });
 
 test('shardOf gives the same result as 64-bit arithmetic', () => {

@@ -96,10 +96,10 @@ test('arenas outside of the memory are not written to', () => {
   assert.ok(arena.every((byte) => byte === 7));
 });
 
-test('xxhash returns published xxHash32 values', () => {
+test('xxh32 returns published xxHash32 values', () => {
   // From the reference implementation: XXH32("") = 02cc5d05, XXH32("abc") = 32d153ff.
-  assert.equal(kernels.xxhash(new Uint8Array(0), 0, 0), 0x02cc5d05);
-  assert.equal(kernels.xxhash(shared(Buffer.from('-abc-')), 1, 4), 0x32d153ff);
+  assert.equal(kernels.xxh32(new Uint8Array(0), 0, 0), 0x02cc5d05);
+  assert.equal(kernels.xxh32(shared(Buffer.from('-abc-')), 1, 4), 0x32d153ff);
 });
 
 test('converts text to UTF-8 and back, also from shared memory, and replaces malformed bytes by U+FFFD', () => {

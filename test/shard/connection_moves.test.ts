@@ -33,7 +33,7 @@ class ProducersOfNode extends SmallNode {
     const key = Buffer.alloc(20);
     key.write(this.#topicId, 'base64url');
     key.writeInt32BE(partition, 16);
-    return shardOf(simKernels.xxhash(key, 0, key.length), this.#shards);
+    return shardOf(simKernels.xxh32(key, 0, key.length), this.#shards);
   }
 
   /** Writes one batch after the other. Each must get the next offset of partition 0. */

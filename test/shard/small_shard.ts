@@ -143,7 +143,7 @@ export class SmallShard implements ChannelHandler {
     };
     this.connections = new Connections(resolveNode('').network, this.arena, memory.counters, this.buffers, clock, log, {
       wake: () => this.wakes++,
-      listed: () => this.wakes++,
+      wakeUnlessInTurn: () => this.wakes++,
       crowded: () => this.crowds++,
       stopWaiting: (connection) => {
         this.requests.stopWaiting(connection);

@@ -11,7 +11,7 @@ export const simKernels: Kernels = {
 
   readRecords: () => 0,
 
-  xxhash: xxh32,
+  xxh32,
 
   decodeText,
 

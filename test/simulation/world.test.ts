@@ -166,11 +166,11 @@ test('the kernels return the published test values', () => {
   const digits = simKernels.encodeText('123456789');
   assert.equal(simKernels.crc32c(digits, 0, 9), 0xe3069283);
   assert.equal(simKernels.crc32c(digits, 4, 9, simKernels.crc32c(digits, 0, 4)), 0xe3069283);
-  assert.equal(simKernels.xxhash(digits, 0, 0), 0x02cc5d05);
+  assert.equal(simKernels.xxh32(digits, 0, 0), 0x02cc5d05);
   const shared = new Uint8Array(new SharedArrayBuffer(40));
   const random = new SeededRandom(1);
   for (let at = 0; at < 40; at++) shared[at] = random.uint32();
-  assert.equal(simKernels.xxhash(shared, 0, 40), simKernels.xxhash(shared.slice(), 0, 40));
+  assert.equal(simKernels.xxh32(shared, 0, 40), simKernels.xxh32(shared.slice(), 0, 40));
   assert.equal(simKernels.decodeText(new Uint8Array([0x61, 0xff]), 0, 2), 'a\ufffd');
 });
 

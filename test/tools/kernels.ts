@@ -8,7 +8,7 @@ const encoder = new TextEncoder();
 export const kernels: Kernels = {
   crc32c: (bytes, start, end, seed = 0) => crc32cOf(bytes, start, end, seed),
   readRecords: () => 0,
-  xxhash: () => 0,
+  xxh32: () => 0,
   decodeText: (bytes, start, end) => decoder.decode(bytes.slice(start, end)),
   encodeText: (text) => encoder.encode(text),
 };

@@ -30,7 +30,7 @@ export const unbudgeted = -1;
 export class OpenFile implements File {
   readonly path: string;
   readonly #descriptor: number;
-  /** Finds the file's directory in the pool's budget. Most files never use the pool, so it is not called earlier. */
+  /** Finds the file's directory in the pool's budget. Called on first use, because most files never use the pool. */
   readonly #directoryOf: (path: string) => number;
   #directory: number | null = null;
   readonly #budget: PoolBudget;
@@ -227,6 +227,7 @@ export class OpenFile implements File {
   }
 }
 
+/** Closes a descriptor and ignores errors. */
 export function closeQuietly(descriptor: number): void {
   try {
     closeSync(descriptor);

@@ -17,15 +17,18 @@ import type { ReadingEvents } from './in_place_reading.ts';
  * A TCP connection, implemented with `net.Socket`.
  *
  * Bytes are written to the socket's descriptor, and the stream gets only what the kernel has no room for. A write through
- * the stream would allocate several objects and schedule a callback, which took a tenth of the time of small requests.
+ * the stream would allocate several objects and schedule a callback, which took about 5 % of the time of small requests.
  */
 export class Connection implements Socket {
   #stream: net.Socket;
   readonly #count: CountSystemCall;
   #events: SocketEvents | null = null;
   #copied: CopiedReading | null = null;
-  /** The descriptor, or −1 before the socket is connected and on Windows. Invalid once the stream is destroyed. */
-  #directDescriptor = -1;
+  /**
+   * A copy of `descriptor`, so that a write need not ask Node. It is −1 before the socket is connected and on Windows,
+   * and invalid once the stream is destroyed.
+   */
+  #cachedDescriptor = -1;
   #writesPending = false;
   #failure = '';
   #remoteAddress = '';
@@ -144,9 +147,9 @@ export class Connection implements Socket {
   /** Returns how many bytes the kernel has taken, or Infinity if the connection is broken and they are dropped. */
   #writeAtOnce(views: readonly Uint8Array[], count: number): number {
     const stream = this.#stream;
-    if (this.#directDescriptor < 0 || stream.writableLength > 0) return 0;
+    if (this.#cachedDescriptor < 0 || stream.writableLength > 0) return 0;
     try {
-      return writevSync(this.#directDescriptor, count === views.length ? views : views.slice(0, count));
+      return writevSync(this.#cachedDescriptor, count === views.length ? views : views.slice(0, count));
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
       if (code === 'EAGAIN' || code === 'ENOBUFS') return 0;
@@ -223,7 +226,7 @@ export class Connection implements Socket {
   }
 
   #established(): void {
-    this.#directDescriptor = this.descriptor;
+    this.#cachedDescriptor = this.descriptor;
     this.#remoteAddress = withoutMapping(this.#stream.remoteAddress ?? '');
     this.#remotePort = this.#stream.remotePort ?? 0;
   }
