@@ -1,7 +1,7 @@
 import { lateForeignFunctions } from './foreign_functions.ts';
 
 const CHECK_MS = 1000;
-/** A trim takes a few milliseconds, so the process must have grown by this much since the last one. */
+/** The process must have grown by this much since the last trim. A trim blocks for up to 1 ms per MiB that it frees. */
 const GROWTH_BYTES = 8 * 1024 * 1024;
 
 /**

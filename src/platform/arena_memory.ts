@@ -1,3 +1,5 @@
+import { mayCreateWasmMemory } from './address_space.ts';
+
 /** Shared memory that WebAssembly can use. */
 export type WasmMemory = WebAssembly.Memory<SharedArrayBuffer>;
 
@@ -13,8 +15,7 @@ export type WasmMemory = WebAssembly.Memory<SharedArrayBuffer>;
  * V8 collects garbage when a thread creates or receives a large memory. So this memory is small at first and grows
  * later, and a shard takes it only when it has batches to check.
  *
- * Control creates the memory, because it takes 8 GiB of address space. If there is not enough, control gets an
- * exception, but V8 would end a shard.
+ * Control creates the memory, because a shard would not survive a lack of address space (`address_space.ts`).
  */
 export class ArenaMemory {
   /** Null if the process has too little address space. */
@@ -47,6 +48,7 @@ export class ArenaMemory {
 }
 
 function createMemory(initial: number, maximum: number): WasmMemory | null {
+  if (!mayCreateWasmMemory()) return null;
   try {
     return new WebAssembly.Memory<SharedArrayBuffer>({ initial, maximum, shared: true });
   } catch {

@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import {
   isMainThread,
   MessageChannel,
@@ -11,6 +10,7 @@ import type { MessagePort, ResourceLimits } from 'node:worker_threads';
 
 import { assert } from '../base/assert.ts';
 import type { ThreadFailure, Threads } from '../port/threads.ts';
+import { addressSpaceLimit } from './address_space.ts';
 import type { WasmMemory } from './arena_memory.ts';
 import { LoopKeeper } from './loop_keeper.ts';
 
@@ -181,12 +181,8 @@ function failureOf(thread: number, error: unknown): ThreadFailure {
 
 /** Names the limit of the address space, if there is one. V8 also reports a full heap if it gets no address space. */
 function addressSpaceHint(): string {
-  try {
-    const bytes = /^Max address space +(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1];
-    return bytes === undefined ? '' : `; the limit of the address space may be too low: ${bytes} bytes (ulimit -v)`;
-  } catch {
-    return '';
-  }
+  const bytes = addressSpaceLimit();
+  return bytes === Infinity ? '' : `; the limit of the address space may be too low: ${bytes} bytes (ulimit -v)`;
 }
 
 function notify(words: Int32Array<SharedArrayBuffer>, index: number): void {

@@ -51,13 +51,14 @@ switch (task) {
     });
     say('ready');
     break;
-  case 'exhaustShard': {
+  case 'exhaust':
+  case 'decompress': {
     const threads = createControlThreads({
       url: new URL('./shard_double.ts', import.meta.url),
       limits: { ...shardLimitsDefault, maxOldGenerationSizeMb: 32 },
     });
     const words = new Int32Array(new SharedArrayBuffer(64));
-    threads.spawnShard(1, { task: 'exhaust', words }, (failure) => say(String(failure?.message)));
+    threads.spawnShard(1, { task, words }, (failure) => say(failure?.message ?? 'ended in order'));
     break;
   }
   case 'exitWhileBlocked': {

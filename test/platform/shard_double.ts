@@ -1,11 +1,23 @@
+import { createCodecs } from '../../src/platform/codecs.ts';
 import { enterShardThread } from '../../src/platform/threads.ts';
 import { createNetwork } from '../../src/platform/network/network.ts';
+import { CODEC_LZ4 } from '../../src/protocol/record_batch.ts';
 
 /**
  * Replaces `workers/shard.ts` in tests. Its boot data selects what it does. Shared words: 0 bell, 1 counter, 2 port.
  */
 export interface DoubleBoot {
-  readonly task: 'throw' | 'reject' | 'exit' | 'runDry' | 'processExit' | 'exhaust' | 'echo' | 'listen' | 'blockInRead';
+  readonly task:
+    | 'throw'
+    | 'reject'
+    | 'exit'
+    | 'runDry'
+    | 'processExit'
+    | 'exhaust'
+    | 'decompress'
+    | 'echo'
+    | 'listen'
+    | 'blockInRead';
   readonly words: Int32Array<SharedArrayBuffer>;
   readonly port?: number;
   readonly path?: string;
@@ -42,6 +54,14 @@ switch (task) {
   case 'exhaust': {
     const kept: unknown[] = [];
     for (;;) kept.push(Array.from({ length: 1000 }, (_, index) => ({ index })));
+  }
+  case 'decompress': {
+    // Each of these would have a WebAssembly memory of its own.
+    const all = Array.from({ length: 20 }, () => createCodecs(null));
+    const packed = all[0]!.compress(CODEC_LZ4, new Uint8Array(1000), 0, 1000, 1);
+    const outputs = all.map((codecs) => codecs.decompress(CODEC_LZ4, packed, 0, packed.length, 1000));
+    if (outputs.every((output) => output instanceof Uint8Array && output.length === 1000)) threads.exit();
+    break;
   }
   case 'echo': {
     // Sleeps until the bell changes, increments the counter, and repeats until it is 100.

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import net from 'node:net';
-import { test } from 'node:test';
+import { test, type TestContext } from 'node:test';
 
 import { createNetwork } from '../../src/platform/network/network.ts';
 import { createControlThreads, shardLimitsDefault } from '../../src/platform/threads.ts';
@@ -65,22 +65,22 @@ test('reports a shard that runs out of heap memory, and the process survives', a
   assert.match(failure?.message ?? '', /memory/i);
 });
 
-test(
-  'names a limit of the address space if a shard runs out of memory',
-  { skip: process.platform !== 'linux' },
-  async (t) => {
-    const { lines } = run(t, 'sh', [
-      '-c',
-      'ulimit -v 100000000; exec "$@"',
-      'sh',
-      process.execPath,
-      doublePath,
-      'exhaustShard',
-    ]);
-    await lines.until((seen) => seen.length > 0);
-    assert.match(lines.seen[0]!, /102400000000 bytes \(ulimit -v\)/);
-  },
-);
+/** Runs a shard in a process with limited address space, and returns how it has ended. */
+async function endWithLimit(t: TestContext, task: 'exhaust' | 'decompress'): Promise<string> {
+  const { lines } = run(t, 'sh', ['-c', 'ulimit -v 100000000; exec "$@"', 'sh', process.execPath, doublePath, task]);
+  await lines.until((seen) => seen.length > 0);
+  return lines.seen[0]!;
+}
+
+const onLinux = { skip: process.platform !== 'linux' };
+
+test('names a limit of the address space if a shard runs out of memory', onLinux, async (t) => {
+  assert.match(await endWithLimit(t, 'exhaust'), /102400000000 bytes \(ulimit -v\)/);
+});
+
+test('a shard decompresses LZ4 although the address space is too small for WebAssembly', onLinux, async (t) => {
+  assert.equal(await endWithLimit(t, 'decompress'), 'ended in order');
+});
 
 test('wait and notify lose no wake-up over many rounds', async () => {
   const words = newWords();

@@ -1,3 +1,4 @@
+import { mayCreateWasmMemory } from '../address_space.ts';
 import { WASM_PAGE_BYTES } from '../arena_memory.ts';
 import type { UnpackingMemory } from './output.ts';
 import { decompressLz4Block, decompressSnappyBlock } from './plain_blocks.ts';
@@ -136,6 +137,7 @@ const MODULE_BYTES_MAX = 9 * 1024 * 1024;
 let compiled: WebAssembly.Module | null = null;
 
 export function newBlockModule(): BlockModule {
+  if (!mayCreateWasmMemory()) throw new RangeError('the address space is limited');
   compiled ??= new WebAssembly.Module(Buffer.from(ASSEMBLED, 'base64'));
   return new WebAssembly.Instance(compiled).exports as unknown as BlockModule;
 }

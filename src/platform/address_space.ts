@@ -1,0 +1,22 @@
+import { readFileSync } from 'node:fs';
+import { isMainThread } from 'node:worker_threads';
+
+let limit: number | undefined;
+
+/** Returns the bytes of address space that this process may use (`ulimit -v`), or Infinity if no limit is known. */
+export function addressSpaceLimit(): number {
+  try {
+    limit ??= Number(/^Max address space +(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1] ?? Infinity);
+    return limit;
+  } catch {
+    return Infinity;
+  }
+}
+
+/**
+ * Returns whether this thread may try to create a WebAssembly memory, which takes 8 GiB of address space. If there is not
+ * enough, the main thread gets an exception, but V8 ends a worker.
+ */
+export function mayCreateWasmMemory(): boolean {
+  return isMainThread || addressSpaceLimit() === Infinity;
+}
