@@ -3,7 +3,7 @@
  * a temporary data directory and the 1 GiB heap of Kafka's own scripts.
  */
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
-import { existsSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePort } from './free_port.ts';
 import { negotiate } from './load/session.ts';
@@ -92,6 +92,8 @@ export class KafkaProcess {
 
 function classPathOf(home: string): string[] {
   const jars = existsSync(join(home, 'libs')) ? join(home, 'libs') : home;
+  if (!existsSync(jars) || !readdirSync(jars).some((name) => name.startsWith('kafka_')))
+    throw new Error(`${home} has no jars of Apache Kafka; name the directory of an unpacked release`);
   return ['-cp', `${jars}/*`];
 }
 

@@ -105,6 +105,10 @@ try {
   } else {
     if (options.gate && readBaseline() === null)
       throw new Error('bench/baseline.json does not exist; create it with --update-baseline');
+    // A mistake in these must not show only after a long run.
+    const earlier = options.compare === undefined ? null : readEarlier(options.compare);
+    const difference = number(options.difference) / 100;
+    if (number(options.repetitions) < 1) throw new Error('--repetitions must be at least 1');
     const measureRows = (chosen: readonly BenchRow[]): Promise<RowResult[]> =>
       runMatrix(
         {
@@ -123,8 +127,8 @@ try {
       );
     const rows = await measureRows(matching(options.full ? fullRows() : benchRows, options.only));
     progress.clear();
-    report(describe(withEarlier(rows, options.compare), number(options.difference) / 100));
-    if (options.gate) process.exitCode = await gateAgainstBaseline(rows, measureRows);
+    report(describe(withEarlier(rows, earlier), difference));
+    if (options.gate) process.exitCode = (await gateAgainstBaseline(rows, measureRows)) || process.exitCode;
     if (options['update-baseline']) writeBaseline(rows);
   }
 } catch (error) {
@@ -155,12 +159,16 @@ function addressOf(value: string): BrokerAddress {
   return { host: value.slice(0, colon), port: number(value.slice(colon + 1)) };
 }
 
-/** Adds the results of an earlier run as one more target of the same rows. */
-function withEarlier(rows: readonly RowResult[], file: string | undefined): readonly RowResult[] {
-  if (file === undefined) return rows;
+function readEarlier(file: string): BenchResult {
   const earlier = JSON.parse(readFileSync(file, 'utf8')) as BenchResult;
   if (earlier.format !== RESULT_FORMAT)
     throw new Error(`${file} was written by another version of the bench and cannot be compared`);
+  return earlier;
+}
+
+/** Adds the results of an earlier run as one more target of the same rows. */
+function withEarlier(rows: readonly RowResult[], earlier: BenchResult | null): readonly RowResult[] {
+  if (earlier === null) return rows;
   return rows.map((row): RowResult => {
     const before = earlier.rows.find((other) => other.name === row.name);
     if (row.kind === 'load' && before?.kind === 'load' && before.targets.length > 0)

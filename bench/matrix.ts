@@ -237,7 +237,12 @@ class Matrix {
         targets.push(await this.#repeat(row, subject.name, () => measureState(row, subject, tools)));
       }
       const measured = [...targets, limit].filter(({ figures }) => figures.length > 0);
-      results.push({ kind: 'state', name: row.name, title: row.title, targets: measured });
+      results.push({
+        kind: 'state',
+        name: row.name,
+        title: row.title,
+        targets: measured[0]?.name === own.name ? measured : [],
+      });
     }
     return results;
   }
@@ -247,7 +252,14 @@ class Matrix {
     const figures = new Map<string, { name: string; unit: string; values: number[] }>();
     for (let repetition = 0; repetition < row.repetitions; repetition++) {
       this.#progress.step(`${row.name}, ${target} (${repetition + 1} of ${row.repetitions})`);
-      for (const { name, unit, value } of await measureOnce()) {
+      const measured = await measureOnce().catch((error: Error): StateFigures => {
+        // The bench fails, but the other rows are still reported.
+        this.#progress.clear();
+        console.error(`bench: ${row.name}, ${target}: ${error.message}`);
+        process.exitCode = 1;
+        return [];
+      });
+      for (const { name, unit, value } of measured) {
         const known = figures.get(name) ?? { name, unit, values: [] };
         known.values.push(value);
         figures.set(name, known);

@@ -59,7 +59,7 @@ export class PagePool {
   /** Starts to free the pages held for `writeBytes` as other programs write. Call `end` on the result after the run. */
   giveBack(writeBytes: number): Giving {
     this.#held.delete(writeBytes);
-    return new Giving(this.#pathOf(writeBytes), this.runBytes * HELD_OVER_WRITTEN);
+    return new Giving(this.#pathOf(writeBytes), Math.floor(this.runBytes * HELD_OVER_WRITTEN));
   }
 
   #pathOf(writeBytes: number): string {
@@ -82,7 +82,8 @@ class Giving {
     // If the kernel does not report the size of the page cache, all pages are freed at once.
     this.#cachedBytes = (memoryOf('Cached') ?? Infinity) - FREE_AHEAD_BYTES;
     this.#give();
-    this.#timer = setInterval(() => this.#give(), GIVE_EVERY_MS);
+    // A run that fails never calls `end`, and the bench must still exit.
+    this.#timer = setInterval(() => this.#give(), GIVE_EVERY_MS).unref();
   }
 
   end(): void {

@@ -50,7 +50,7 @@ export function renderPage(result: BenchResult): string {
 <title>Millrace bench ${escape(result.when)}</title><style>${STYLE}</style>
 <h1>Millrace bench</h1>
 <p>${escape(result.when)} · commit ${escape(result.commit)}<br>${escape(about)}</p>
-<p>Bars show medians, circles the repetitions. “limit” is a bare Node program that moves the same bytes between sockets and a file, with one or several threads.</p>
+<p>Bars show medians, circles the repetitions. “limit” is a bare Node program that does only what no broker can avoid, such as moving the same bytes between sockets and a file.</p>
 ${renderOverview(result.rows)}
 ${result.rows.map((row) => (row.kind === 'load' ? renderLoad(row, result.difference) : renderState(row))).join('\n')}</html>`;
 }

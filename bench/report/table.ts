@@ -71,7 +71,8 @@ export function overview(rows: readonly RowResult[]): OverviewLine[] {
       figure: `${short(median(figure.values))} ${figure.unit}`,
       ratios: row.targets.slice(1).flatMap((target) => {
         const other = target.figures.find(({ name }) => name === figure.name);
-        return other === undefined ? [] : [ratioTo(target.name, median(figure.values), median(other.values), 'worse')];
+        const divisor = other === undefined ? 0 : median(other.values);
+        return divisor === 0 ? [] : [ratioTo(target.name, median(figure.values), divisor, 'worse')];
       }),
     }));
   });

@@ -31,6 +31,7 @@ const LOADS = [
 /** Three JVMs on two cores need about two minutes to compile their code. */
 const WARM_UP_ROUNDS = 3;
 const WARM_UP_RUN_SECONDS = 15;
+const LEAD_IN_SECONDS = 0.5;
 const RUNS = 3;
 const RUN_SECONDS = 2;
 /** Messages per second. Apache Kafka cannot keep up with 2,000 if its three brokers share two cores. */
@@ -60,8 +61,8 @@ export async function replicate(program: ControllerProgram, tools: StateTools): 
     }
     for (let run = 0; run < RUNS; run++) {
       const { latencyUs } = await load(cluster, { ...pacedRow, rate: PACED_RATE }, tools);
-      figures.push({ name: 'messages, p50', unit: 'ms', value: latencyUs.p50 / 1000 });
-      figures.push({ name: 'messages, p99', unit: 'ms', value: latencyUs.p99 / 1000 });
+      figures.push({ name: `${PACED_RATE} messages a second, p50`, unit: 'ms', value: latencyUs.p50 / 1000 });
+      figures.push({ name: `${PACED_RATE} messages a second, p99`, unit: 'ms', value: latencyUs.p99 / 1000 });
     }
     figures.push({
       name: 'catching up, CPU for 1 GB',
@@ -98,8 +99,11 @@ async function load(
   await generator.prepare({ ...jobOf(row, leader, await negotiate(leader)), topic, batchesPerPartition: 0 });
   const requests = Math.ceil(pages.runBytes / REPLICAS.length / row.batchBytes);
   const giving = pages.giveBack(writeBytesOf(row));
-  const result = await generator.run({ seconds, requests, watch: cluster.pids });
-  giving.end();
+  // The first requests to a new topic cost more, so they do not count.
+  const result = await generator
+    .run({ seconds: LEAD_IN_SECONDS, requests: Math.ceil(requests / 8), watch: [] })
+    .then(() => generator.run({ seconds, requests, watch: cluster.pids }))
+    .finally(() => giving.end());
   await generator.closeConnections();
   await deleteTopic(leader, name);
   return result;
