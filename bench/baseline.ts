@@ -73,7 +73,7 @@ export function baselineCosts(rows: readonly RowResult[]): NonNullable<Baseline[
 
 function summaryOf({ values, reference }: Cost): BaselineCost {
   const own = rounded(median(values));
-  if (reference.length === 0) return { own, noise: rounded(spread(values)) };
+  if (reference.length === 0) return { own, noise: rounded(innerSpread(values)) };
   return { own, ratio: rounded(median(values) / median(reference)), noise: rounded(noiseOf(values, reference)) };
 }
 
@@ -169,7 +169,12 @@ function latencies(target: TargetResult, what: 'p50' | 'p99'): number[] {
 }
 
 function noiseOf(own: readonly number[], limit: readonly number[]): number {
-  return (spread(own) + spread(limit)) / 2;
+  return (innerSpread(own) + innerSpread(limit)) / 2;
+}
+
+/** Ignores the best and the worst of five or more values. Otherwise more repetitions would make the gate more lenient. */
+function innerSpread(values: readonly number[]): number {
+  return spread(values.length < 5 ? values : values.toSorted((one, other) => one - other).slice(1, -1));
 }
 
 function rounded(value: number): number {

@@ -137,3 +137,8 @@ test('several shards are compared with one', () => {
   assert.deepEqual(costVerdicts(shards(1000, 800), shards(500, 400)), []);
   assert.deepEqual(costVerdicts(shards(1000, 800), shards(1000, 600)), ['worse']);
 });
+
+test('one outlier among five repetitions does not hide a fall', () => {
+  const runs = [400, 400, 400, 400, 900].map((requests) => run(requests, 150, 400));
+  assert.deepEqual(verdicts([row(runs, false)]), ['throughput worse']);
+});
