@@ -5,7 +5,7 @@
  * no base.
  */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, symlinkSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { REPOSITORY } from './broker_process.ts';
 
@@ -50,13 +50,17 @@ export function findBase(named: string | undefined, ask: Git = git): { commit: s
   return before === null ? null : { commit: before, why: 'the previous commit' };
 }
 
-/** Unpacks the source of a commit and links the packages installed here into it. */
+/** Unpacks the source of a commit and links the packages installed here into it, or installs its own if one is missing. */
 export function checkOut(base: { commit: string; why: string }, directory: string): BaseTree {
   const path = join(directory, 'base');
   mkdirSync(path);
-  const words = ['archive', '--format=tar', base.commit, 'src', 'workers', 'package.json'];
+  const words = ['archive', '--format=tar', base.commit, 'src', 'workers', 'package.json', 'package-lock.json'];
   const archive = execFileSync('git', words, { cwd: REPOSITORY, maxBuffer: 1 << 30 });
   execFileSync('tar', ['-x', '-C', path], { input: archive });
-  symlinkSync(join(REPOSITORY, 'node_modules'), join(path, 'node_modules'));
+  const installed = join(REPOSITORY, 'node_modules');
+  const { dependencies } = JSON.parse(readFileSync(join(path, 'package.json'), 'utf8')) as { dependencies: object };
+  if (Object.keys(dependencies).every((name) => existsSync(join(installed, name)))) {
+    symlinkSync(installed, join(path, 'node_modules'));
+  } else execFileSync('npm', ['ci', '--omit=dev', '--ignore-scripts', '--no-audit', '--no-fund'], { cwd: path });
   return { ...base, path };
 }
