@@ -97,13 +97,19 @@ export class CoordinatorQuestions implements TransactionVerifier {
     return nextMs;
   }
 
-  /** Passes on the answers that have come, and gives up the questions that have waited too long. */
+  /** Passes on as many answers as fit into a turn, and gives up the questions that have waited too long. */
   takeAnswers(nowMs: number): void {
     for (const question of this.#open) {
       if (question.untilMs > nowMs) break;
       this.#settle(question, UNAVAILABLE);
     }
-    if (this.#answers.length > 0) for (const { question, errorOf } of this.#answers.splice(0)) question.done(errorOf);
+    if (this.#answers.length === 0) return;
+    let taken = 0;
+    for (let left = PARTITIONS_A_TURN; left > 0 && taken < this.#answers.length; taken++) {
+      for (const { partitions } of this.#answers[taken]!.question.verification.topics) left -= partitions.length;
+    }
+    for (const { question, errorOf } of this.#answers.splice(0, taken)) question.done(errorOf);
+    if (this.#answers.length > 0) this.#options.wake();
   }
 
   /** Sends the questions that have gathered. */
@@ -282,6 +288,8 @@ const WAIT_MS = 5000;
 const CLIENT_LIMITS = { requestTimeoutMs: 10_000, retryBackoffMs: 20 };
 /** Longer than a coordinator lets a request wait for the markers of the previous transaction. */
 const LATE_MS = 500;
+/** Each answer lets a request append to its partitions. A commit that arrives meanwhile waits for the end of the turn. */
+const PARTITIONS_A_TURN = 256;
 const QUIET_MS = 30_000;
 const BATCH_BYTES = 64 * 1024;
 

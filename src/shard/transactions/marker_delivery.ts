@@ -138,5 +138,5 @@ export class Attempt {
   }
 }
 
-/** The owner appends the markers of one call in one turn. */
-const MARKERS_MAX = 1024;
+/** The owner appends the markers of one call in one turn. More would share more writes, but hold up commits. */
+const MARKERS_MAX = 512;

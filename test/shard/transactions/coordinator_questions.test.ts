@@ -57,6 +57,21 @@ test('a coordinator on this node is asked by a call, for a bounded time', () => 
   assert.deepEqual(unanswered, UNAVAILABLE);
 });
 
+test('a turn passes on the answers for a few hundred partitions, in order, and the next turns the rest', () => {
+  const { shard } = remote();
+  const topics = [{ name: 't', partitions: Array.from({ length: 100 }, (_, partition) => partition) }];
+  const answered: string[] = [];
+  for (const transactionalId of 'abcdefgh') {
+    const verification = { transactionalId, producerId: 7n, producerEpoch: 0, addsPartitions: true, topics };
+    shard.links.verifier.verify(verification, () => answered.push(transactionalId));
+  }
+  shard.links.answerWaiting();
+  shard.links.takeAnswers(0);
+  assert.equal(answered.join(''), 'abc');
+  shard.pass(1);
+  assert.equal(answered.join(''), 'abcdefgh');
+});
+
 test('the questions of a turn share a request, with each transactional id once', () => {
   const { shard, questions } = remote();
   const results = [verify(shard, 'a'), verify(shard, 'a'), verify(shard, 'b', true)];

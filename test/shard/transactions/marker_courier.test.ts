@@ -260,7 +260,7 @@ test('100,000 partitions get one marker each, a bounded number in each turn', ()
   );
   const ending = end(shard, 7, partitions);
   shard.links.tick(0);
-  assert.equal(shard.writes.length, 1024);
+  assert.equal(shard.writes.length, 512);
   shard.pass(100);
   assert.deepEqual([ending.done, shard.writes.length], [1, 100_000]);
 });
