@@ -1,7 +1,7 @@
 import type { TlsSettings } from '../port/tls.ts';
 import type { ApiKey } from '../protocol/api_keys.ts';
 import type { ClientExchange } from '../protocol/sasl_exchange.ts';
-import { SECURITY_PROTOCOLS } from '../protocol/security_protocols.ts';
+import { SECURITY_PROTOCOLS, securityProtocolWith } from '../protocol/security_protocols.ts';
 
 /**
  * How a client secures its connections to one kind of listener. Only the client's own configuration decides that: nothing
@@ -29,6 +29,5 @@ export const PLAIN_LINK: Link = { tls: null, login: null };
 
 /** Returns the index in `SECURITY_PROTOCOLS` of the listeners that a link fits. */
 export function protocolOf({ tls, login }: Link): number {
-  if (login === null) return SECURITY_PROTOCOLS.indexOf(tls === null ? 'PLAINTEXT' : 'SSL');
-  return SECURITY_PROTOCOLS.indexOf(tls === null ? 'SASL_PLAINTEXT' : 'SASL_SSL');
+  return SECURITY_PROTOCOLS.indexOf(securityProtocolWith(tls !== null, login !== null));
 }

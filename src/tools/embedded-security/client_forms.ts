@@ -1,5 +1,5 @@
-import type { SecurityProtocol } from '../../config/node_config.ts';
 import { MECHANISM_CLASSES } from '../../config/sasl_classes.ts';
+import { securityProtocolWith } from '../../protocol/security_protocols.ts';
 import type { ClientSettings, PasswordMechanism } from './security_options.ts';
 
 export const MECHANISMS: readonly PasswordMechanism[] = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512'];
@@ -18,7 +18,7 @@ export function clientSettingsOf(
 ): ClientSettings {
   const common = {
     'bootstrap.servers': brokers.join(','),
-    'security.protocol': protocolOf(ca !== null, login !== null),
+    'security.protocol': securityProtocolWith(ca !== null, login !== null),
     ...(login && { 'sasl.mechanism': login.mechanism }),
   };
   return {
@@ -48,11 +48,6 @@ export function clientSettingsOf(
       }),
     },
   };
-}
-
-export function protocolOf(hasTls: boolean, hasSasl: boolean): SecurityProtocol {
-  if (hasSasl) return hasTls ? 'SASL_SSL' : 'SASL_PLAINTEXT';
-  return hasTls ? 'SSL' : 'PLAINTEXT';
 }
 
 /** Returns a value of `sasl.jaas.config`. */

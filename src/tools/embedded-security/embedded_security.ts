@@ -9,8 +9,9 @@ import { lateCrypto } from '../../platform/late_modules.ts';
 import { toolUrl } from '../../platform/program_files.ts';
 import type { Credentials } from '../../platform/tls/certificates.ts';
 import { yarnOptions } from '../../platform/yarn_options.ts';
+import { securityProtocolWith } from '../../protocol/security_protocols.ts';
 import { readLink } from '../common/client_link.ts';
-import { clientSettingsOf, loginModule, MECHANISMS, protocolOf } from './client_forms.ts';
+import { clientSettingsOf, loginModule, MECHANISMS } from './client_forms.ts';
 import { readAcls, readUsers, SUPER_USER, type AclCreation } from './option_checks.ts';
 import type { ClientAccess, ClientSettings, PasswordMechanism, SecurityOptions } from './security_options.ts';
 import { storeUsersAndAcls } from './storing.ts';
@@ -35,7 +36,7 @@ export class EmbeddedSecurity {
     this.#acls = acls && readAcls(call, acls, [...passwords!.keys()]);
     this.#passwords = passwords && passwords.set(SUPER_USER, lateCrypto().randomBytes(24).toString('hex'));
     this.#call = call;
-    this.protocol = protocolOf(tls === true, users !== null);
+    this.protocol = securityProtocolWith(tls === true, users !== null);
   }
 
   /**
