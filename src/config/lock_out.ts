@@ -1,5 +1,6 @@
 import type { LinkConfig, NodeConfig } from './node_config.ts';
 import type { Findings } from './problems.ts';
+import { userOfLogin } from './sasl_config.ts';
 import type { ConfigValues } from './values.ts';
 
 /**
@@ -50,11 +51,11 @@ export function checkLockOut(values: ConfigValues, node: NodeConfig, findings: F
   }
 }
 
-/** Returns who this node is to the nodes to which it connects. Null if a certificate, an issuer or Kerberos decides. */
+/** Returns who this node is to the nodes to which it connects. Null if a certificate, a token or a ticket decides. */
 function principalOn({ tls, login }: LinkConfig): string | null {
   if (login === null) return tls === null || tls.keys === null || tls.clientAuth === 'none' ? ANONYMOUS : null;
-  const user = login.options.get('username');
-  return user === undefined ? null : `User:${user}`;
+  const user = userOfLogin(login);
+  return user === null ? null : `User:${user}`;
 }
 
 /** Completes the sentence "super.users …". */

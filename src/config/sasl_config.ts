@@ -59,6 +59,16 @@ export function lacksPassword({ name, options }: MechanismConfig): boolean {
   return usesPassword(name) && !(options.get('username') && options.get('password'));
 }
 
+/** Whether the name and the password of a client are the id and the secret of a delegation token (KIP-48). */
+export function usesDelegationToken({ name, options }: MechanismConfig): boolean {
+  return name.startsWith('SCRAM-') && options.get('tokenauth')?.toLowerCase() === 'true';
+}
+
+/** Returns the user as whom a client logs in. Null if only the server knows, from a token, a ticket or a certificate. */
+export function userOfLogin(login: MechanismConfig): string | null {
+  return usesPassword(login.name) && !usesDelegationToken(login) ? (login.options.get('username') ?? null) : null;
+}
+
 function usesPassword(mechanism: string): boolean {
   return mechanism === 'PLAIN' || mechanism.startsWith('SCRAM-');
 }

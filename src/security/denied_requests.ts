@@ -2,6 +2,7 @@ import type { Stalls } from '../base/stalls.ts';
 import type { Link } from '../client/link.ts';
 import { addressText } from '../config/address.ts';
 import type { LinkConfig } from '../config/node_config.ts';
+import { userOfLogin } from '../config/sasl_config.ts';
 import type { Log } from '../port/log.ts';
 import { ApiKey, apiName } from '../protocol/api_keys.ts';
 import { ErrorCode } from '../protocol/errors.ts';
@@ -75,8 +76,8 @@ function isDenial(apiKey: ApiKey, response: object): boolean {
 /** Says who this node is to the other one. Only that node knows the rules that map a certificate or a token to a name. */
 function principalOn({ tls, login }: Credentials): string {
   if (login === null) return tls === null ? ANONYMOUS : `that of this node's certificate, or ${ANONYMOUS} ${SEE_THERE}`;
-  const user = login.options.get('tokenauth') === 'true' ? undefined : login.options.get('username');
-  return user === undefined ? `that of this node's ${login.name} login ${SEE_THERE}` : `User:${user}`;
+  const user = userOfLogin(login);
+  return user === null ? `that of this node's ${login.name} login ${SEE_THERE}` : `User:${user}`;
 }
 
 /** What nodes ask of each other without needing ClusterAction. */

@@ -54,3 +54,14 @@ test('a lock-out that ACLs or the names of other nodes may prevent is a warning'
   match(warningsOf(AUTHORIZER), /add an administrator/);
   equal(warningsOf(AUTHORIZER, 'allow.everyone.if.no.acl.found=true'), '');
 });
+
+test('the id of a delegation token is not taken for the principal of a node', () => {
+  const byToken = WITH_LOGIN.map((line) =>
+    line
+      .replace(/=PLAIN$/, '=SCRAM-SHA-256')
+      .replace('.plain.sasl.', '.scram-sha-256.sasl.')
+      .replace(/plain\.Plain.*/, 'scram.ScramLoginModule required username="id-1" password="p" tokenauth=true;'),
+  );
+  const { errors, warnings } = resolve(...byToken, 'super.users=User:owner;User:ANONYMOUS');
+  deepEqual([errors, warnings], [[], []]);
+});

@@ -55,7 +55,7 @@ test('the principal is the user of the login, but not the id of a delegation tok
   };
   assert.equal(principalWith({ username: 'node', password: 'secret' }), 'User:node');
   assert.doesNotMatch(
-    String(principalWith({ username: 'id-1', password: 'secret', tokenauth: 'true' })),
+    String(principalWith({ username: 'id-1', password: 'secret', tokenauth: 'True' })),
     /id-1|secret/,
   );
 });

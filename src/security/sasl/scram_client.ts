@@ -1,5 +1,5 @@
 import { encodeBase64 } from '../../base/base64.ts';
-import type { MechanismConfig } from '../../config/sasl_config.ts';
+import { usesDelegationToken, type MechanismConfig } from '../../config/sasl_config.ts';
 import { scramKeys, type ScramKeys, type ScramMechanism } from '../scram_credential.ts';
 import type { ClientExchange, ClientStep } from './mechanism.ts';
 import { escapeName, newNonce, parseServerFinal, parseServerFirst, TOKEN_EXTENSION, xor } from './scram_messages.ts';
@@ -11,13 +11,14 @@ import { isSameDigest, textOf, type SaslTools } from './tools.ts';
  */
 export function scramClient(
   mechanism: ScramMechanism,
-  { options }: MechanismConfig,
+  config: MechanismConfig,
   tools: SaslTools,
 ): () => ClientExchange {
+  const { options } = config;
   const { digests, kernels } = tools;
   const { digest, iterationsMin, iterationsMax } = mechanism;
   const user = escapeName(options.get('username') ?? '');
-  const extension = options.get('tokenauth')?.toLowerCase() === 'true' ? `,${TOKEN_EXTENSION}` : '';
+  const extension = usesDelegationToken(config) ? `,${TOKEN_EXTENSION}` : '';
   const send = (text: string): ClientStep => ({ kind: 'send', token: kernels.encodeText(text) });
 
   // Salting takes milliseconds, and all nodes of a cluster name the same salt for a user.

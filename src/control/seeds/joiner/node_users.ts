@@ -1,4 +1,5 @@
 import type { LinksConfig } from '../../../config/node_config.ts';
+import { usesDelegationToken } from '../../../config/sasl_config.ts';
 import type { StoragePorts } from '../../../log-dirs/storage_ports.ts';
 import type { MetadataRecord } from '../../../metadata/records.ts';
 import type { Digests } from '../../../port/digests.ts';
@@ -19,7 +20,7 @@ export function nodeUserRecords({ digests, entropy, kernels }: FormattingPorts, 
   // If both links have the same user, the later record counts. Joining needs the link to the controllers.
   return [links.toBrokers, links.toControllers].flatMap(({ login }) => {
     const mechanism = SCRAM_MECHANISMS.find(({ name }) => name === login?.name);
-    if (login === null || mechanism === undefined || login.options.get('tokenauth') === 'true') return [];
+    if (login === null || mechanism === undefined || usesDelegationToken(login)) return [];
     const salt = new Uint8Array(SALT_BYTES);
     entropy.fill(salt);
     const password = kernels.encodeText(login.options.get('password')!);
