@@ -23,6 +23,12 @@ export const SCRAM_MECHANISMS: readonly ScramMechanism[] = [
 /** Length of the salts that Millrace chooses. */
 export const SALT_BYTES = 24;
 
+export function newSalt(entropy: Entropy): Uint8Array {
+  const salt = new Uint8Array(SALT_BYTES);
+  entropy.fill(salt);
+  return salt;
+}
+
 /** A password after PBKDF2. The component that received the password computes this, and passes on nothing else. */
 export interface SaltedPassword {
   readonly mechanism: ScramMechanism;
@@ -54,11 +60,9 @@ export function saltAnew(
   { digests, entropy, kernels }: { digests: Digests; entropy: Entropy; kernels: Pick<Kernels, 'encodeText'> },
   password: string,
 ): SaltedPassword[] {
-  return SCRAM_MECHANISMS.map((mechanism) => {
-    const salt = new Uint8Array(SALT_BYTES);
-    entropy.fill(salt);
-    return saltPassword(digests, mechanism, kernels.encodeText(password), salt, mechanism.iterationsMin);
-  });
+  return SCRAM_MECHANISMS.map((mechanism) =>
+    saltPassword(digests, mechanism, kernels.encodeText(password), newSalt(entropy), mechanism.iterationsMin),
+  );
 }
 
 /** Returns the credential for the metadata log. It suffices to verify a client, but not to log in as that client. */

@@ -2,7 +2,7 @@ import { encodeBase64 } from '../../base/base64.ts';
 import { NODE_PRINCIPAL } from '../../config/secure_config.ts';
 import type { DelegationTokenRecord } from '../../protocol/schema/metadata/delegation_token_record.ts';
 import { tokenExpiresWallMs, tokenHmac } from '../delegation_token.ts';
-import { SALT_BYTES, scramKeys, type ScramMechanism } from '../scram_credential.ts';
+import { newSalt, SALT_BYTES, scramKeys, type ScramMechanism } from '../scram_credential.ts';
 import type { Identity } from './mechanism.ts';
 import type { ServerTools } from './tools.ts';
 
@@ -62,7 +62,7 @@ export class ScramAccounts {
   #node(name: string): Credential | undefined {
     const password = this.#options.get('password');
     if (name !== this.#options.get('username') || !password) return undefined;
-    return (this.#ofNode ??= this.#salted(password, this.#randomSalt()));
+    return (this.#ofNode ??= this.#salted(password, newSalt(this.#tools.entropy)));
   }
 
   #token(id: string): Account | string {
@@ -89,12 +89,6 @@ export class ScramAccounts {
     const saltedPassword = digests.pbkdf2(digest, kernels.encodeText(password), salt, iterations);
     const { storedKey, serverKey } = scramKeys(digests, digest, saltedPassword);
     return { salt, iterations, storedKey, serverKey };
-  }
-
-  #randomSalt(): Uint8Array {
-    const salt = new Uint8Array(SALT_BYTES);
-    this.#tools.entropy.fill(salt);
-    return salt;
   }
 
   /**

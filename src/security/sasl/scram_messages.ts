@@ -16,7 +16,7 @@ import type { Entropy } from '../../port/entropy.ts';
 export interface ClientFirst {
   /** The beginning, up to the second comma. */
   readonly header: string;
-  /** All behind the header. */
+  /** Everything after the header. */
   readonly bare: string;
   /** The authorization id, or null. */
   readonly actsAs: string | null;
@@ -90,7 +90,8 @@ export function xor(signature: Uint8Array, other: Uint8Array): Uint8Array {
   return signature.map((byte, at) => byte ^ (other[at] ?? 0));
 }
 
-function unescapeName(name: string): string {
+/** OAUTHBEARER escapes its authorization id in the same way (RFC 5801, section 4). */
+export function unescapeName(name: string): string {
   return name.replaceAll('=2C', ',').replaceAll('=3D', '=');
 }
 

@@ -3,12 +3,7 @@ import { usesDelegationToken } from '../../../config/sasl_config.ts';
 import type { StoragePorts } from '../../../log-dirs/storage_ports.ts';
 import type { MetadataRecord } from '../../../metadata/records.ts';
 import type { Digests } from '../../../port/digests.ts';
-import {
-  SALT_BYTES,
-  saltPassword,
-  SCRAM_MECHANISMS,
-  scramCredentialRecord,
-} from '../../../security/scram_credential.ts';
+import { newSalt, saltPassword, SCRAM_MECHANISMS, scramCredentialRecord } from '../../../security/scram_credential.ts';
 
 export type FormattingPorts = StoragePorts & { readonly digests: Digests };
 
@@ -21,10 +16,8 @@ export function nodeUserRecords({ digests, entropy, kernels }: FormattingPorts, 
   return [links.toBrokers, links.toControllers].flatMap(({ login }) => {
     const mechanism = SCRAM_MECHANISMS.find(({ name }) => name === login?.name);
     if (login === null || mechanism === undefined || usesDelegationToken(login)) return [];
-    const salt = new Uint8Array(SALT_BYTES);
-    entropy.fill(salt);
     const password = kernels.encodeText(login.options.get('password')!);
-    const salted = saltPassword(digests, mechanism, password, salt, mechanism.iterationsMin);
+    const salted = saltPassword(digests, mechanism, password, newSalt(entropy), mechanism.iterationsMin);
     return scramCredentialRecord(digests, login.options.get('username')!, salted);
   });
 }

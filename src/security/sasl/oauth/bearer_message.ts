@@ -1,3 +1,5 @@
+import { unescapeName } from '../scram_messages.ts';
+
 /** The first message of a client (RFC 7628, 3.1): `n,a=alice,␁auth=Bearer TOKEN␁name=value␁␁`. */
 export interface BearerMessage {
   readonly token: string;
@@ -26,5 +28,5 @@ export function parseBearerMessage(text: string): BearerMessage | null {
   const [auth = '', ...others] = pairs.filter((pair) => pair.startsWith('auth='));
   const token = /^auth=bearer +(\S+)$/i.exec(auth)?.[1];
   if (token === undefined || others.length > 0 || !isBearerToken(token)) return null;
-  return { token, authorizationId: header[1]?.replaceAll('=2C', ',').replaceAll('=3D', '=') ?? null };
+  return { token, authorizationId: header[1] === undefined ? null : unescapeName(header[1]) };
 }
