@@ -20,12 +20,19 @@ export class AuditLog {
 
   /** @param resource type and name, such as `Topic:orders` */
   denied(user: string, address: string, operation: string, resource: string): void {
-    this.#write('an operation was denied', { audit: 'denied', user, address, operation, resource });
+    this.#write('an operation was denied', {
+      audit: 'denied',
+      user,
+      address,
+      operation,
+      resource: shortened(resource),
+    });
   }
 
   /** @param user the name that the client has claimed, if it got so far */
   loginFailed(user: string | null, address: string, listener: string, mechanism: string, why: string): void {
-    this.#write('a login has failed', { audit: 'login-failed', user, address, listener, mechanism, why });
+    const fields = { user: user && shortened(user), address, listener, mechanism: shortened(mechanism), why };
+    this.#write('a login has failed', { audit: 'login-failed', ...fields });
   }
 
   #write(message: string, fields: LogFields): void {
@@ -40,6 +47,11 @@ export class AuditLog {
     this.#log.warn(message, this.#leftOut === 0 ? fields : { ...fields, leftOut: this.#leftOut });
     this.#leftOut = 0;
   }
+}
+
+/** Clients choose these names, and each line is remembered. `Topic:` and the longest name of a topic still fit. */
+function shortened(name: string): string {
+  return name.slice(0, 256);
 }
 
 const WINDOW_MS = 10_000;

@@ -37,18 +37,18 @@ export interface LoginEvents {
 export class ServerLogin {
   readonly #listener: SaslListener;
   readonly #address: string;
-  /** Its `tls` is null until the handshake is done. */
-  readonly #socket: Client;
+  /** Kept for its `tls`, which is null until the TLS handshake is done. */
+  readonly #socket: ClientSocket;
   readonly #events: LoginEvents;
   #stage: 'new' | 'exchange' | 'complete' | 'failed';
   #loggedIn: LoggedIn | null;
   #exchange: Exchange | null = null;
   /** Requests and tokens since the connection was opened, or since its last login was complete. */
   #requests = 0;
-  #repeatedAtMs = -Infinity;
+  #reauthenticatedAtMs = -Infinity;
 
   /** @param loggedIn the login that the client has completed on another thread */
-  constructor(listener: SaslListener, socket: Client, events: LoginEvents, loggedIn: LoggedIn | null = null) {
+  constructor(listener: SaslListener, socket: ClientSocket, events: LoginEvents, loggedIn: LoggedIn | null = null) {
     this.#listener = listener;
     this.#address = socket.remoteAddress;
     this.#socket = socket;
@@ -101,7 +101,7 @@ export class ServerLogin {
     if (this.#stage === 'exchange') {
       return this.#fail(null, name, 'a second SaslHandshake came during the exchange', () => respond(outOfPlace));
     }
-    if (this.#stage === 'complete' && !this.#beginRepetition()) return respond(outOfPlace);
+    if (this.#stage === 'complete' && !this.#beginReauthentication()) return respond(outOfPlace);
     const mechanism = this.#listener.mechanisms.find((enabled) => enabled.name === name);
     if (mechanism === undefined) {
       const response = { errorCode: ErrorCode.UNSUPPORTED_SASL_MECHANISM, mechanisms };
@@ -154,10 +154,11 @@ export class ServerLogin {
   }
 
   /** Returns whether the client may log in again now. As in Kafka, only a session that expires can be renewed. */
-  #beginRepetition(): boolean {
+  #beginReauthentication(): boolean {
     const nowMs = this.#listener.clock.monotonicMs();
-    if (this.#loggedIn!.expiresMs === Infinity || nowMs - this.#repeatedAtMs < REPETITION_MS_MIN) return false;
-    this.#repeatedAtMs = nowMs;
+    if (this.#loggedIn!.expiresMs === Infinity || nowMs - this.#reauthenticatedAtMs < REAUTHENTICATION_MS_MIN)
+      return false;
+    this.#reauthenticatedAtMs = nowMs;
     return true;
   }
 
@@ -198,8 +199,7 @@ export class ServerLogin {
 
   #reportFailure(user: string | null, mechanism: string, why: string, respond: () => void): void {
     const { name, config, audit, clock } = this.#listener;
-    const shorten = (claimed: string): string => claimed.slice(0, LOGGED_CHARACTERS_MAX);
-    audit.loginFailed(user && shorten(user), this.#address, name, shorten(mechanism), why);
+    audit.loginFailed(user, this.#address, name, mechanism, why);
     if (config.failureDelayMs === 0) respond();
     else clock.schedule(config.failureDelayMs, respond);
   }
@@ -210,7 +210,7 @@ export class ServerLogin {
   }
 }
 
-type Client = Pick<Socket, 'remoteAddress' | 'tls'>;
+type ClientSocket = Pick<Socket, 'remoteAddress' | 'tls'>;
 
 interface Exchange {
   readonly mechanism: EnabledMechanism;
@@ -242,7 +242,7 @@ export const LOGIN_MS_MAX = 10_000;
 const FIRST_FRAME_BYTES_MAX = 64 * 1024;
 /** The longest login, with GSSAPI, takes six. */
 const REQUESTS_MAX = 16;
-const REPETITION_MS_MIN = 1000;
+/** Re-authentications of one connection are at least this far apart. */
+const REAUTHENTICATION_MS_MIN = 1000;
 /** Clients convert the lifetime to nanoseconds or set a timer for it, which can overflow (KAFKA-14604). */
 const TOLD_LIFETIME_MS_MAX = 2 ** 31 - 1;
-const LOGGED_CHARACTERS_MAX = 256;
