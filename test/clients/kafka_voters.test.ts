@@ -24,20 +24,20 @@ describe('a quorum that Millrace leads', { skip }, () => {
 
   after(() => cluster[Symbol.asyncDispose]());
 
-  test('a controller of Apache Kafka joins by itself, and leaves by a command', limited, async () => {
-    await cluster.start(KAFKA, joinsItself);
-    await cluster.untilVotersAre(1, KAFKA);
-    await cluster.removeVoter(KAFKA);
-    // If it ran on, it would join again after a few seconds.
-    await cluster.kill(KAFKA);
-    await cluster.untilVotersAre(1);
-  });
-
-  test('controllers of both kinds join by a command', limited, async () => {
-    await cluster.start(3);
-    await cluster.addVoter(3);
+  test('a controller of Apache Kafka joins and leaves by commands', limited, async () => {
+    // With `joinsItself`, it could join again before anybody has seen it leave.
     await cluster.start(KAFKA);
     await cluster.addVoter(KAFKA);
+    await cluster.untilVotersAre(1, KAFKA);
+    await cluster.removeVoter(KAFKA);
+    await cluster.untilVotersAre(1);
+    await cluster.kill(KAFKA);
+  });
+
+  test('a controller of Millrace joins by a command, and one of Apache Kafka by itself', limited, async () => {
+    await cluster.start(3);
+    await cluster.addVoter(3);
+    await cluster.start(KAFKA, joinsItself);
     await cluster.untilVotersAre(1, KAFKA, 3);
     await cluster.whileLedBy('kafka', (attempt) => cluster.useAllBrokers(`led-by-the-new-voter-${attempt}`));
   });
