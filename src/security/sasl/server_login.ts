@@ -156,8 +156,8 @@ export class ServerLogin {
   /** Returns whether the client may log in again now. As in Kafka, only a session that expires can be renewed. */
   #beginReauthentication(): boolean {
     const nowMs = this.#listener.clock.monotonicMs();
-    if (this.#loggedIn!.expiresMs === Infinity || nowMs - this.#reauthenticatedAtMs < REAUTHENTICATION_MS_MIN)
-      return false;
+    if (this.#loggedIn!.expiresMs === Infinity) return false;
+    if (nowMs - this.#reauthenticatedAtMs < REAUTHENTICATION_MS_MIN) return false;
     this.#reauthenticatedAtMs = nowMs;
     return true;
   }
