@@ -34,11 +34,13 @@ export function readLinks(
   if (roles.includes('broker')) return { toControllers, toBrokers, lendsToBrokers: false };
 
   // Controllers of Apache Kafka never connect to brokers, so a start file that works there can lack the means to.
-  const isIncomplete = findings.errors.splice(errorsBefore).length > 0;
+  const problems = findings.errors.splice(errorsBefore);
   const isNamed = values.isWritten('inter.broker.listener.name') || values.isWritten('security.inter.broker.protocol');
+  const instead = `this controller uses the settings of ${controllerListener} to connect to brokers, because those of ${interBrokerListener} are faulty`;
+  if (isNamed) findings.warnings.push(...problems.map((problem) => `${instead}: ${problem}`));
   return {
     toControllers,
-    toBrokers: isIncomplete ? { ...toControllers, listener: interBrokerListener } : toBrokers,
+    toBrokers: problems.length > 0 ? { ...toControllers, listener: interBrokerListener } : toBrokers,
     lendsToBrokers: !isNamed,
   };
 }
