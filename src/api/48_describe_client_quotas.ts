@@ -6,8 +6,10 @@ import {
   describeClientQuotasResponse,
   type DescribeClientQuotasRequest,
 } from '../protocol/schema/48_describe_client_quotas.ts';
-import { CLUSTER, Operation, Resource } from '../security/authorizer/operations.ts';
+import { Operation } from '../security/authorizer/operations.ts';
 import { ADDRESS_NOT_ALONE, IP, isEntityType, UNKNOWN_ENTITY_TYPE } from '../security/quotas/quota_rules.ts';
+import { missingPermission } from './cluster_permission.ts';
+import { clusterDenial } from './denials.ts';
 import type { ApiHandler, ApiHost } from './host.ts';
 import type { Request } from './request.ts';
 import { listOf, respondInSteps } from './stepped_response.ts';
@@ -27,8 +29,11 @@ export const describeClientQuotasHandler: ApiHandler = {
   handle(request: Request, host: ApiHost): void {
     const filter = codecOf(describeClientQuotasRequest).decode(host.body(request), request.apiVersion);
     if (filter === null) return host.closeConnection(request, 'a malformed DescribeClientQuotas request');
-    const isAllowed = host.authorizer.allows(request.session, Operation.DescribeConfigs, Resource.Cluster, CLUSTER);
-    const rejection = isAllowed ? rejectionOf(filter.components) : DENIED;
+    const errorCode = clusterDenial(request, host, Operation.DescribeConfigs);
+    const rejection =
+      errorCode === ErrorCode.NONE
+        ? rejectionOf(filter.components)
+        : { errorCode, errorMessage: missingPermission(request.apiKey) };
     if (rejection !== null) {
       return respondInSteps(request, host, describeClientQuotasResponse, { ...rejection, entries: null });
     }
@@ -73,11 +78,6 @@ function rejectionOf(components: readonly Component[]): { errorCode: ErrorCode; 
   }
   return types.has(IP) && types.size > 1 ? invalid(ADDRESS_NOT_ALONE) : null;
 }
-
-const DENIED = {
-  errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
-  errorMessage: 'DescribeClientQuotas needs the permission DescribeConfigs on the cluster.',
-};
 
 /** Match types. Between them, 1 asks for the default entity. */
 const BY_NAME = 0;

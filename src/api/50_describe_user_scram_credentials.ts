@@ -6,9 +6,10 @@ import {
   describeUserScramCredentialsResponse,
   type DescribeUserScramCredentialsRequest,
 } from '../protocol/schema/50_describe_user_scram_credentials.ts';
-import { CLUSTER, Operation, Resource } from '../security/authorizer/operations.ts';
+import { Operation } from '../security/authorizer/operations.ts';
 import { SCRAM_MECHANISMS } from '../security/scram_credential.ts';
 import { missingPermission } from './cluster_permission.ts';
+import { clusterDenial } from './denials.ts';
 import type { ApiHandler, ApiHost } from './host.ts';
 import type { Request } from './request.ts';
 import { listOf, respondInSteps, responseSteps } from './stepped_response.ts';
@@ -27,13 +28,9 @@ export const describeUserScramCredentialsHandler: ApiHandler = {
     const body = codecOf(describeUserScramCredentialsRequest).decode(host.body(request), request.apiVersion);
     if (body === null) return host.closeConnection(request, 'a malformed DescribeUserScramCredentials request');
     const users = body.users ?? [];
-    if (host.authorizer.allows(request.session, Operation.Describe, Resource.Cluster, CLUSTER)) {
-      return host.inSteps(request, describe(users, request, host));
-    }
-    const denial = {
-      errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
-      errorMessage: missingPermission(request.apiKey),
-    };
+    const errorCode = clusterDenial(request, host, Operation.Describe);
+    if (errorCode === ErrorCode.NONE) return host.inSteps(request, describe(users, request, host));
+    const denial = { errorCode, errorMessage: missingPermission(request.apiKey) };
     const results = listOf(users.length, (at) => ({ user: users[at]!.name, ...denial, credentialInfos: [] }));
     respondInSteps(request, host, describeUserScramCredentialsResponse, { ...denial, results });
   },

@@ -54,4 +54,4 @@ export function mayOnCluster(request: Asking, host: Deciding, operation: Operati
 }
 
 /** The text for responses that have one beside the error. The audit log has the details. */
-export const DENIED_MESSAGE = 'No ACL allows this user the operation. The log of the broker names what is missing.';
+export const DENIED_MESSAGE = 'The ACLs deny this user the operation. The log of the broker names what is missing.';
