@@ -17,6 +17,32 @@ function effective(lines: string, dynamic: Partial<DynamicConfigs> = {}): NodeCo
   return new DynamicConfig(resolveNode(lines)).effective({ cluster: none, node: none, ...dynamic }).config;
 }
 
+test('no SASL config in the metadata makes a node read a file, ask a URL or change a login (CVE-2025-27817)', () => {
+  const lines = `listeners=IN://127.0.0.1:1
+    inter.broker.listener.name=IN
+    listener.security.protocol.map=IN:SASL_PLAINTEXT
+    sasl.enabled.mechanisms=OAUTHBEARER
+    sasl.mechanism.inter.broker.protocol=OAUTHBEARER
+    sasl.oauthbearer.token.endpoint.url=file:/token
+    millrace.sasl.oauthbearer.unsigned.enable=true`;
+  const { written, listeners, links } = resolveNode(lines);
+  const none = new Map<string, string>();
+  const names = NODE_KEYS.map(({ name }) => name).filter((name) => /^sasl\..*\.(url|file|class|config)$/.test(name));
+  equal(names.includes('sasl.oauthbearer.jwks.endpoint.url'), true);
+  for (const prefix of ['listener.name.in.', 'listener.name.in.oauthbearer.']) {
+    for (const name of names) {
+      const node = settings({ [prefix + name]: 'file:/other' });
+      const problem =
+        dynamicConfigsProblem(node, true, null) ??
+        combinationProblem(written, { cluster: none, node: none }, { cluster: none, node });
+      equal(typeof problem, 'string', prefix + name);
+    }
+    // A controller of Apache Kafka may have stored them.
+    const stored = effective(lines, { node: new Map(names.map((name) => [prefix + name, 'file:/other'])) });
+    deepEqual([stored.listeners, stored.links], [listeners, links]);
+  }
+});
+
 /** Keys that can change at run time, with a function that reads them from the result, and some valid values. */
 const CHANGEABLE: readonly (readonly [string, (config: NodeConfig) => unknown, readonly string[]])[] = [
   ['producer.id.expiration.ms', (config) => config.topics.config.producerIdExpirationMs, ['1', '60000', '3600000']],

@@ -133,6 +133,25 @@ test('an unknown user gets a challenge like a real one, the same on each shard',
   assert.match(converse(client('nobody', 'secret'), server()), /does not exist/);
 });
 
+test('an unknown user costs the server the same digests as a wrong password (CVE-2021-38153)', () => {
+  const { bench, client } = setUp();
+  const digestsFor = (name: string, user: string): string[] => {
+    const used: string[] = [];
+    const digests: typeof simDigests = {
+      ...simDigests,
+      hash: (...all) => (used.push(`hash ${all[0]}`), simDigests.hash(...all)),
+      hmac: (...all) => (used.push(`hmac ${all[0]}`), simDigests.hmac(...all)),
+      pbkdf2: (...all) => (used.push(`pbkdf2 ${all[0]}`), simDigests.pbkdf2(...all)),
+    };
+    const server = serverExchanges(mechanism(name, { user_alice: 'secret' }), { ...bench.tools, digests })();
+    if (name === 'PLAIN') serverStep(server, `\0${user}\0wrong`);
+    else converse(client(user, 'wrong'), server);
+    assert.ok(used.length > 0);
+    return used;
+  };
+  for (const name of [SHA_256, 'PLAIN']) assert.deepEqual(digestsFor(name, 'nobody'), digestsFor(name, 'alice'));
+});
+
 test('a user who is removed during the exchange does not get in', () => {
   const { bench, server, client } = setUp();
   const [alice, exchange] = [client('alice', 'secret'), server()];

@@ -139,6 +139,21 @@ test('a stranger may declare only small frames, and a token of the configured si
   assert.match(shard.rejections[1]!, /100001 bytes before a login.*sasl\.server\.max\.receive\.size/);
 });
 
+test('a client of another protocol is named, and not taken for a large token', () => {
+  const openings = {
+    TLS: '\x16\x03\x01\x02\0',
+    HTTP: 'GET / HTTP/1.1',
+    SSH: 'SSH-2.0-a\r\n',
+    Redis: '*1\r\n$4\r\nPING',
+  };
+  for (const [name, opening] of Object.entries(openings)) {
+    const shard = new SecureShard();
+    const socket = shard.connect();
+    assert.deepEqual([shard.send(socket, bytesOf(opening)), socket.hasEnded], [[], true]);
+    assert.match(shard.rejections.join(), new RegExp(`${name} client on a`));
+  }
+});
+
 test('a stranger is not read while it has two requests waiting', () => {
   const socket = new SecureShard().connect();
   socket.deliver(Buffer.concat([VERSIONS, VERSIONS]));
