@@ -48,9 +48,7 @@ describe('a log directory used by Millrace and Apache Kafka', { skip }, () => {
   /** Starts Apache Kafka on `<home>/logs`. */
   async function startKafka(home: string, overrides: Readonly<Record<string, string>> = {}): Promise<number> {
     const { command, port } = await kafkaCommand(home, overrides);
-    // It runs for a few seconds only, so optimised compilation would not pay.
-    const environment = { JAVA_TOOL_OPTIONS: '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' };
-    kafka = new ChildProgram({ ...command, environment });
+    kafka = new ChildProgram(command);
     await kafka.line(/Kafka Server started/);
     tools.bootstrap = ['--bootstrap-server', `127.0.0.1:${port}`];
     return port;

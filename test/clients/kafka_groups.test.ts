@@ -81,7 +81,7 @@ describe('groups in a log directory used by Millrace and Apache Kafka', { skip }
     await broker[Symbol.asyncDispose]();
 
     const { command, port } = await kafkaCommand(join(directory, 'own'), {});
-    const kafka = new ChildProgram({ ...command, environment: { JAVA_TOOL_OPTIONS: '-XX:TieredStopAtLevel=1' } });
+    const kafka = new ChildProgram(command);
     await kafka.line(/Kafka Server started/);
     tools.bootstrap = ['--bootstrap-server', `127.0.0.1:${port}`];
     // Apache Kafka reports its start before it has loaded the groups.

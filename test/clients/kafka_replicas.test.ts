@@ -82,8 +82,7 @@ for (const kind of ['Apache Kafka', 'Millrace'] as const) {
         return void (await running.get(id)!.line(/, started in /));
       }
       const { command } = await kafkaCommand(join(directory, String(id)), settingsOf(id));
-      const environment = { JAVA_TOOL_OPTIONS: '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx256m' };
-      const node = new ChildProgram({ ...command, environment });
+      const node = new ChildProgram(command);
       running.set(id, node);
       await node.line(/Kafka Server started/);
     }

@@ -51,10 +51,7 @@ export type KafkaTool = keyof typeof classes;
 export class KafkaTools implements AsyncDisposable {
   /** Arguments put before those of each call: `--bootstrap-server` and the address of the test's broker. */
   bootstrap: readonly string[] = [];
-  readonly #machine = new ForeignProcess('java', [
-    ...javaOptions,
-    join(import.meta.dirname, 'foreign/KafkaTools.java'),
-  ]);
+  readonly #machine = new ForeignProcess('java', [...javaOptions, 'KafkaTools']);
 
   /** Runs a tool against the test's broker and returns its output. Fails if the tool fails. */
   async run(tool: KafkaTool, ...toolArguments: readonly string[]): Promise<string> {

@@ -245,8 +245,7 @@ export class MixedCluster implements AsyncDisposable {
       node = launchWithArguments(['-c', this.#writeProperties(id, { ...keepOldRecords, ...more }), '--shards', '1']);
     } else {
       const { command } = await kafkaCommand(join(this.#directory, String(id)), overrides);
-      const environment = { JAVA_TOOL_OPTIONS: '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' };
-      node = new ChildProgram({ ...command, environment });
+      node = new ChildProgram(command);
     }
     this.#running.set(id, node);
     await node.line(isMillrace ? /, started in / : /Kafka Server started/);

@@ -141,11 +141,11 @@ fi
 
 # Compiled here, because the tests start these programs several times.
 if command -v javac >/dev/null &&
-  javac -cp "$clients/kafka/*:$clients/kafka-streams/*" -d "$clients/java_members" \
-    "$(dirname "$0")/groups/JavaMembers.java" "$(dirname "$0")"/transactions/*.java; then
-  echo 'members and copiers with the Java client: built'
+  javac -J-XX:TieredStopAtLevel=1 -cp "$clients/kafka/*:$clients/kafka-streams/*" -d "$clients/java_members" \
+    "$(dirname "$0")"/*/*.java; then
+  echo 'programs with the Java client: built'
 else
-  echo 'members and copiers with the Java client: failed'
+  echo 'programs with the Java client: failed'
 fi
 
 if command -v kcat >/dev/null; then

@@ -44,7 +44,7 @@ test('a batch is stored only if the consumers of Java and librdkafka both read i
   broker.removeLater(directory);
   const file = join(directory, 'batches');
   writeFileSync(file, Buffer.concat(batches.map(({ bytes }) => bytes)));
-  const byJava = linesOf(await runToolWell('java', [...javaOptions, foreign('ReadBatches.java'), file]));
+  const byJava = linesOf(await runToolWell('java', [...javaOptions, 'ReadBatches', file]));
   assert.equal(byJava.length, batches.length);
 
   using client = await WireClient.connect(broker.port);

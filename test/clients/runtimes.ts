@@ -4,7 +4,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { eventLimitMs } from '../processes/hang_limit.ts';
-import { clientsDirectory, kafkaLibraries } from '../processes/kafka_release.ts';
+import { clientsDirectory, kafkaLibraries, quickJava } from '../processes/kafka_release.ts';
 
 const advice = 'run test/clients/prepare.sh';
 
@@ -13,15 +13,9 @@ export const answers = (program: string, ...programArguments: readonly string[])
 
 export const kcat = 'kcat';
 export const python = join(clientsDirectory, 'venv/bin/python');
-/** Classes that `prepare.sh` has compiled for the tests of consumer groups and transactions. */
+/** The Java programs of the tests, which `prepare.sh` has compiled. */
 export const javaMembers = join(clientsDirectory, 'java_members');
-export const javaOptions = [
-  '-Xmx256m',
-  '-XX:TieredStopAtLevel=1',
-  '-XX:+UseSerialGC',
-  '-cp',
-  `${kafkaLibraries}/*:${javaMembers}`,
-];
+export const javaOptions = ['-Xmx256m', ...quickJava, '-cp', `${kafkaLibraries}/*:${javaMembers}`];
 
 /** Values for `{ skip }`: the reason to skip, or false. */
 export const skipKcat = answers(kcat, '-V') ? false : `kcat is not installed: ${advice}`;
@@ -89,7 +83,7 @@ export const foreignClients: readonly ForeignClient[] = [
   {
     name: 'Apache Kafka’s Java client',
     program: 'java',
-    programArguments: [...javaOptions, join(foreign, 'JavaClient.java')],
+    programArguments: [...javaOptions, 'JavaClient'],
     skip: skipKafkaTools,
     tooLarge: /^RecordTooLargeException$/,
     administersAll: true,

@@ -6,7 +6,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { kafkaLibraries } from './kafka_release.ts';
+import { kafkaLibraries, quickJava } from './kafka_release.ts';
 
 export interface LaunchCommand {
   readonly program: string;
@@ -60,9 +60,7 @@ export async function kafkaCommand(
   const lines = Object.entries(settings).map(([key, value]) => `${key}=${value}\n`);
   writeFileSync(settingsFile, lines.join(''));
   writeFileSync(loggingFile, loggingSettings);
-  // An archive of classes halves the time of a start. Java does without it if it is missing or does not fit.
-  const archive = `-XX:SharedArchiveFile=${kafkaLibraries}.jsa`;
-  const java = ['-Xmx4g', archive, `-Dlog4j2.configurationFile=${loggingFile}`, '-cp', `${kafkaLibraries}/*`];
+  const java = ['-Xmx4g', ...quickJava, `-Dlog4j2.configurationFile=${loggingFile}`, '-cp', `${kafkaLibraries}/*`];
   if (!existsSync(join(dataDirectory, 'logs', 'meta.properties'))) {
     const format = [...java, 'kafka.tools.StorageTool', 'format', '--standalone', '-t', clusterId, '-c', settingsFile];
     const { status, stdout, stderr } = spawnSync('java', format, { encoding: 'utf8' });

@@ -1,5 +1,5 @@
 // Runs Apache Kafka's Java client for foreign_client.test.ts. Reads commands as JSON lines and answers with JSON lines
-// (see README). Run from source: java -cp <kafka jars> JavaClient.java
+// (see README).
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;

@@ -1,6 +1,5 @@
 // Runs Apache Kafka's command line tools one after the other in one Java process, for kafka_tools.ts. Each line
 // of standard input is a call as JSON, and each line of standard output is its result.
-// Run from source: java -cp <kafka jars> KafkaTools.java
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;

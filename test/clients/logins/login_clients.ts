@@ -55,7 +55,7 @@ export const loginClients: readonly LoginClient[] = [
     skip: skipKafkaTools,
     lacks: [],
     renews: true,
-    command: ['java', ...javaOptions, join(here, 'JavaLogins.java')],
+    command: ['java', ...javaOptions, 'JavaLogins'],
   },
   // The wheels of the binding are built without Kerberos.
   { ...inPython('librdkafka'), skip: skipPython, lacks: ['GSSAPI'], renews: true },

@@ -124,7 +124,7 @@ export class ChaosNode {
       return { program: process.execPath, arguments: [currentLauncher(), 'start', '--config', this.#file] };
     }
     const { command } = await kafkaCommand(this.#directory, this.#settings);
-    return { ...command, environment: { JAVA_TOOL_OPTIONS: '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx256m' } };
+    return command;
   }
 
   async kill(): Promise<void> {
