@@ -15,6 +15,9 @@ const seedsDefault = 80;
 /** Number of seeds after which an event that never happened counts as impossible. */
 const seedsMax = 1000;
 
+/** Seeds that run twice, to show that a run depends on nothing else. */
+const repeatedSeeds = [1, 2, 3];
+
 /** Limits and requirements for a suite in the tests. */
 export interface SuiteBudget {
   /** Number of seeds, if it differs from `seedsDefault`. */
@@ -36,6 +39,8 @@ export function testSuite(suite: Suite, budget: SuiteBudget): void {
   // Simulations have no real timers, so they can wait for tests that have.
   setPriority(constants.priority.PRIORITY_LOW);
   const commit = currentCommit();
+  /** The runs of `repeatedSeeds` that the first test has made. */
+  const earlier = new Map<number, RunReport>();
 
   test(`${suite.name}: the first seeds pass`, (context) => {
     const seeds = numberOf('SIMULATION_SEEDS', process.env['SIMULATION_SEEDS'] ?? String(budget.seeds ?? seedsDefault));
@@ -48,6 +53,7 @@ export function testSuite(suite: Suite, budget: SuiteBudget): void {
     let run = 0;
     for (; failures.length < 3 && (isPlanned() || (run < seedsMax && missing().length > 0)); run++) {
       const report = runSeed(suite, run + 1);
+      if (repeatedSeeds.includes(report.seed)) earlier.set(report.seed, report);
       for (const [name, count] of Object.entries(report.counts)) counts.set(name, (counts.get(name) ?? 0) + count);
       if (report.findings.length > 0) failures.push(describeFailure(report, commit));
     }
@@ -57,7 +63,7 @@ export function testSuite(suite: Suite, budget: SuiteBudget): void {
   });
 
   test(`${suite.name}: the same seed gives the same run`, () => {
-    const reports = [1, 2, 3].map((seed) => runSeed(suite, seed));
+    const reports = repeatedSeeds.map((seed) => earlier.get(seed) ?? runSeed(suite, seed));
     for (const report of reports) assert.deepEqual(essence(runSeed(suite, report.seed)), essence(report));
     assert.equal(new Set(reports.map(({ hash }) => hash)).size, reports.length);
   });
@@ -70,10 +76,11 @@ export function testSuite(suite: Suite, budget: SuiteBudget): void {
   }
 
   for (const bug of allPlantedBugs.filter((planted) => planted.suite === suite.name)) {
-    test(`${suite.name}: finds the planted bug "${bug.title}"`, () => {
+    test(`${suite.name}: finds the planted bug "${bug.title}"`, (context) => {
       const finds = ({ findings }: RunReport): boolean => findings.some(({ rule }) => bug.finding.test(rule));
       const seed = seedsFor(bug, plantedSeedsMax).find((candidate) => finds(runWithBug(suite, bug, candidate)));
       assert.ok(seed !== undefined, `none of ${plantedSeedsMax} seeds finds the bug`);
+      if (seed !== bug.seed) context.diagnostic(`set the seed of "${bug.name}" to ${seed}, to spare the search for it`);
       const clean = runSeed(suite, seed);
       assert.equal(clean.findings.length, 0, describeFailure(clean, commit));
     });
