@@ -22,7 +22,7 @@ export const brokersBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  brokersBug('sessions-end-with-election', 0, 'a new controller takes all brokers for silent', /I18/, () =>
+  brokersBug('sessions-end-with-election', 2, 'a new controller takes all brokers for silent', /I18/, () =>
     replaceMethod(
       BrokerSessions.prototype,
       'restart',
@@ -56,7 +56,7 @@ export const brokersBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  brokersBug('replica-placed-twice', 0, 'a start does not find the logs, and places them again', /I1|I2|I3|I4/, () =>
+  brokersBug('replica-placed-twice', 1, 'a start does not find the logs, and places them again', /I1|I2|I3|I4/, () =>
     replaceMethod(FoundLogs.prototype, 'take', () => () => null),
   ),
   brokersBug('duplicates-appended', 11, 'a repeated batch is appended again', /I6/, () =>
@@ -70,27 +70,22 @@ export const brokersBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  brokersBug(
-    'wrong-leader-named',
-    10,
-    'a broker that does not lead a partition names itself as its leader',
-    /I17/,
-    () =>
-      replaceMethod(
-        CurrentLeader.prototype,
-        'find',
-        (original) =>
-          function (this: CurrentLeader, slot, host) {
-            const isFound = original.call(this, slot, host);
-            this.id = host.node.nodeId;
-            this.epoch++;
-            return isFound;
-          },
-      ),
+  brokersBug('wrong-leader-named', 3, 'a broker that does not lead a partition names itself as its leader', /I17/, () =>
+    replaceMethod(
+      CurrentLeader.prototype,
+      'find',
+      (original) =>
+        function (this: CurrentLeader, slot, host) {
+          const isFound = original.call(this, slot, host);
+          this.id = host.node.nodeId;
+          this.epoch++;
+          return isFound;
+        },
+    ),
   ),
   brokersBug(
     'dead-process-taken-for-alive',
-    4,
+    1,
     'a broker cannot register again after its process was killed',
     /I17/,
     () => replaceMethod(BrokerSessions.prototype, 'isAlive', () => () => true),

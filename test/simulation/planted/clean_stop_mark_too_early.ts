@@ -6,7 +6,7 @@ export const cleanStopMarkTooEarly: PlantedBug = {
   name: 'clean-stop-mark-too-early',
   title: 'a log is closed without a flush, but the node still marks a clean shutdown',
   suite: 'log',
-  seed: 28,
+  seed: 1,
   finding: /the log does not open|^I[12] |^I19 /,
   plant: () =>
     replaceMethod(

@@ -70,7 +70,7 @@ export const compactionBugs: readonly PlantedBug[] = [
   ),
   compactionBug(
     'checkpoint-before-replacement',
-    17,
+    11,
     'the checkpoint says that a running compaction is done',
     /I12/,
     () => {
@@ -93,7 +93,7 @@ export const compactionBugs: readonly PlantedBug[] = [
       return () => undoes.forEach((undo) => undo());
     },
   ),
-  compactionBug('first-segments-forgotten', 32, 'only the later segments are replaced', /I12/, () =>
+  compactionBug('first-segments-forgotten', 63, 'only the later segments are replaced', /I12/, () =>
     replaceMethod(
       PartitionLog.prototype,
       'replaceSegments',

@@ -109,7 +109,7 @@ export const replicationBugs: readonly PlantedBug[] = [
   ),
   replicationBug(
     'divergence-not-noticed',
-    10,
+    1,
     'a follower claims that its last record is of the current epoch',
     /I/,
     () => {
@@ -121,10 +121,10 @@ export const replicationBugs: readonly PlantedBug[] = [
       return () => Object.defineProperty(FollowerPartition.prototype, 'lastFetchedEpoch', original);
     },
   ),
-  replicationBug('truncation-skipped', 10, 'a follower keeps records that its leader does not have', /I3|I17/, () =>
+  replicationBug('truncation-skipped', 1, 'a follower keeps records that its leader does not have', /I3|I17/, () =>
     replaceMethod(FollowerPartition.prototype, 'truncateTo', () => () => {}),
   ),
-  replicationBug('truncated-to-the-start', 22, 'a follower removes committed records too when it truncates', DATA, () =>
+  replicationBug('truncated-to-the-start', 1, 'a follower removes committed records too when it truncates', DATA, () =>
     replaceMethod(
       FollowerPartition.prototype,
       'truncateTo',
@@ -134,10 +134,10 @@ export const replicationBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  replicationBug('answers-about-isr-ignored', 1, 'a refused proposal of an ISR is never repeated', /I17/, () =>
+  replicationBug('answers-about-isr-ignored', 4, 'a refused proposal of an ISR is never repeated', /I17/, () =>
     replaceMethod(Followers.prototype, 'answered', () => () => {}),
   ),
-  replicationBug('unclean-elections', 9, 'any replica can be elected, although the topic forbids it', DATA, () =>
+  replicationBug('unclean-elections', 15, 'any replica can be elected, although the topic forbids it', DATA, () =>
     replaceMethod(
       ImageView.prototype,
       'topicConfig',
@@ -152,7 +152,7 @@ export const replicationBugs: readonly PlantedBug[] = [
   ),
   replicationBug(
     'joining-follower-ignored',
-    8,
+    1,
     'a follower counts only when the metadata has it in the ISR',
     DATA,
     () => ignoreFollowers(({ isInSync }) => !isInSync),
@@ -198,7 +198,7 @@ export const replicationBugs: readonly PlantedBug[] = [
           },
       ),
   ),
-  replicationBug('slow-for-ever', 27, 'a replica never leads again after its disk was slow', /I17/, () =>
+  replicationBug('slow-for-ever', 2, 'a replica never leads again after its disk was slow', /I17/, () =>
     replaceMethod(
       ReplicaDirectories.prototype,
       'setUnfit',
@@ -220,7 +220,7 @@ export const replicationBugs: readonly PlantedBug[] = [
   ),
   replicationBug(
     'truncated-to-the-watermark',
-    3,
+    1,
     'a new follower removes what it does not know to be committed',
     DATA,
     () =>

@@ -12,7 +12,7 @@ export const retentionBugs: readonly PlantedBug[] = [
   retentionBug('log-start-not-marked', 1, 'only the checkpoint knows where the log begins', /I4/, () =>
     replaceMethod(LogStartMark.prototype, 'raiseTo', () => () => null),
   ),
-  retentionBug('log-start-not-synced', 1, 'the new log start is visible before it is on stable storage', /I4/, () =>
+  retentionBug('log-start-not-synced', 6, 'the new log start is visible before it is on stable storage', /I4/, () =>
     replaceMethod(
       DiskPool.prototype,
       'submit',
@@ -47,7 +47,7 @@ export const retentionBugs: readonly PlantedBug[] = [
   ),
   retentionBug(
     'retention-by-last-record',
-    0,
+    2,
     'the age of a segment is that of its last record, not of its newest',
     /I1/,
     () =>

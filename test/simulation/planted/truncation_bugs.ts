@@ -8,7 +8,7 @@ export const truncationBugs: readonly PlantedBug[] = [
     name: 'truncation-not-synced',
     title: 'a truncated log takes new records before the truncation is on stable storage',
     suite: 'log',
-    seed: 9,
+    seed: 7,
     finding: /^I[123] |^I19|the log does not open/,
     plant: () => {
       const ends = [
@@ -36,7 +36,7 @@ export const truncationBugs: readonly PlantedBug[] = [
     name: 'epochs-behind-recovery-point',
     title: 'the recovery point in the checkpoint passes leader epochs that are not on stable storage',
     suite: 'log',
-    seed: 23,
+    seed: 22,
     finding: /^I3 wrong leader epochs/,
     plant: () => {
       const { prototype } = LeaderEpochFile;
