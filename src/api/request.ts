@@ -4,6 +4,7 @@ import type { PartitionDetails } from '../protocol/produce_response.ts';
 import type { SegmentRange } from '../log/segment_range.ts';
 import type { ServerLogin } from '../security/sasl/server_login.ts';
 import { ANONYMOUS, Session } from '../security/session.ts';
+import type { Payer } from '../shared-memory/quota_buckets.ts';
 import type { FetchPlan } from './fetch/fetch_plan.ts';
 import type { ClientAccount } from './quotas/client_account.ts';
 
@@ -101,6 +102,11 @@ export class Request {
   constructor(index: number, encodeText: EncodeText) {
     this.index = index;
     this.response = new ByteWriter(encodeText, 256);
+  }
+
+  /** The bucket to which the time of the request is charged, if any. */
+  get payer(): Payer | null {
+    return this.account?.time?.payer ?? null;
   }
 
   begin(origin: RequestOrigin, framePlace: number, arrivalMs: number): void {

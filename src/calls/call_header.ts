@@ -1,4 +1,5 @@
 import type { ByteReader, ByteWriter } from '../base/bytes.ts';
+import type { Payer } from '../shared-memory/quota_buckets.ts';
 import type { CallKind } from './call_kind.ts';
 import { callKinds } from './table.ts';
 
@@ -47,6 +48,8 @@ export interface ClientIdentity {
   readonly address: string;
   /** Index of the listener in the node's configuration. */
   readonly listener: number;
+  /** Its quota of request time on this node, if it has one. */
+  readonly payer?: Payer;
 }
 
 type Details = Partial<Omit<CallHeader, 'kind' | 'client'>>;
@@ -81,6 +84,13 @@ export function writeHeader(writer: ByteWriter, header: CallHeader): void {
   writer.compactString(client.clientId);
   writer.compactString(client.address);
   writer.int16(client.listener);
+  const { payer } = client;
+  writer.boolean(payer !== undefined);
+  if (payer === undefined) return;
+  writer.int32(payer.set);
+  writer.int32(payer.tag);
+  writer.float64(payer.amountPerMs);
+  writer.float64(payer.usedMsMax);
 }
 
 /** Reads a header, and returns the call that begins with it. `body` is left at the arguments. */
@@ -99,5 +109,13 @@ function readClient(reader: ByteReader): ClientIdentity {
   const isByToken = reader.boolean();
   const clientId = reader.compactString();
   const address = reader.compactString();
-  return { principal, isByToken, clientId, address, listener: reader.int16() };
+  const client = { principal, isByToken, clientId, address, listener: reader.int16() };
+  if (!reader.boolean()) return client;
+  const payer = {
+    set: reader.int32(),
+    tag: reader.int32(),
+    amountPerMs: reader.float64(),
+    usedMsMax: reader.float64(),
+  };
+  return { ...client, payer };
 }

@@ -31,6 +31,9 @@ export const APPEND_REQUEST = {
   bytes: 24,
 } as const;
 
+/** Begins with the fields of `APPEND_REQUEST`. Sent instead for a client with a quota of request time: its `Payer`. */
+export const PAID_APPEND_REQUEST = { set: 24, tag: 28, amountPerMs: 32, usedMsMax: 40, bytes: 48 } as const;
+
 export const APPEND_ANSWER = {
   errorCode: 0,
   baseOffsetHigh: 4,

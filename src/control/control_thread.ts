@@ -2,6 +2,7 @@ import { requestCounts, type RequestCount } from '../api/request_counts.ts';
 import { CallDispatcher } from '../calls/call_dispatcher.ts';
 import { nodeCall } from '../calls/call_header.ts';
 import { askWith, CONTROL, ThreadCalls } from '../calls/thread_calls.ts';
+import { WorkTimer } from '../calls/work_timer.ts';
 import { LISTEN, MESSAGE_PIECE, STOP } from '../calls/thread_messages.ts';
 import { assert } from '../base/assert.ts';
 import { DynamicConfig } from '../config/dynamic_config.ts';
@@ -150,12 +151,13 @@ export class ControlThread implements ChannelHandler {
     const channels = Array.from({ length: this.#config.shards + 1 }, (_, peer) =>
       peer === CONTROL ? null : this.#memory.channel(peer),
     );
-    const { kernels } = this.#ports;
+    const { kernels, clock } = this.#ports;
+    const timer = new WorkTimer(this.#memory.quotaBuckets, clock);
     return new ThreadCalls({
       self: CONTROL,
       channels,
       kernels,
-      execute: (call) => this.#callDispatcher.execute(call),
+      execute: (call) => timer.execute(call, this.#callDispatcher),
       wake: this.#wake,
     });
   }

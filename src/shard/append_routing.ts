@@ -6,10 +6,12 @@ import {
   LATE_OUTCOME,
   LATE_OUTCOME_MESSAGE,
   OUTCOME_FOLLOWS,
+  PAID_APPEND_REQUEST,
 } from '../calls/thread_messages.ts';
 import type { AppendOrigin } from '../partition/append_origin.ts';
 import { MEMORY_RELEASED, type AppendSink } from '../partition/append_queue.ts';
 import type { Channel } from '../shared-memory/channel.ts';
+import type { Payer } from '../shared-memory/quota_buckets.ts';
 import type { AppendMemory, LeaderAppends } from './replicas/leader_appends.ts';
 import { putNumber, takeNumber } from './ring_numbers.ts';
 
@@ -23,11 +25,13 @@ export class AppendRouter {
   readonly #backlogs: AppendBacklog[];
   /** By owner: the tags of appends whose outcome follows later, by their numbers. */
   readonly #late: readonly Map<number, number>[];
+  readonly #payerOf: (requestIndex: number) => Payer | null;
   #waiting = 0;
   /** Number of appends sent to other shards since the start. */
   crossed = 0;
 
-  constructor(channels: readonly (Channel | null)[]) {
+  constructor(channels: readonly (Channel | null)[], payerOf: (requestIndex: number) => Payer | null) {
+    this.#payerOf = payerOf;
     this.#channels = channels;
     this.#backlogs = channels.map(() => new AppendBacklog());
     this.#late = channels.map(() => new Map());
@@ -110,7 +114,9 @@ export class AppendRouter {
   ): boolean {
     const channel = this.#channels[owner];
     assert(channel !== null && channel !== undefined, 'a partition of another shard has a channel to it');
-    const position = channel.request(APPEND, appendTag(requestIndex, at), APPEND_REQUEST.bytes, APPEND_ANSWER.bytes);
+    const payer = this.#payerOf(requestIndex);
+    const bytes = payer === null ? APPEND_REQUEST.bytes : PAID_APPEND_REQUEST.bytes;
+    const position = channel.request(APPEND, appendTag(requestIndex, at), bytes, APPEND_ANSWER.bytes);
     if (position < 0) return false;
     const { view } = channel;
     view.setInt32(position + APPEND_REQUEST.slot, slot, true);
@@ -119,6 +125,7 @@ export class AppendRouter {
     view.setInt32(position + APPEND_REQUEST.length, length, true);
     view.setInt32(position + APPEND_REQUEST.acks, acks, true);
     view.setInt32(position + APPEND_REQUEST.origin, origin, true);
+    if (payer !== null) putPayer(view, position, payer);
     return true;
   }
 }
@@ -128,6 +135,22 @@ const appendTag = (requestIndex: number, at: number): number => requestIndex * A
 const requestOfTag = (tag: number): number => Math.floor(tag / AT_LIMIT);
 const atOfTag = (tag: number): number => tag % AT_LIMIT;
 const AT_LIMIT = 2 ** 32;
+
+function putPayer(view: DataView, start: number, payer: Payer): void {
+  view.setInt32(start + PAID_APPEND_REQUEST.set, payer.set, true);
+  view.setInt32(start + PAID_APPEND_REQUEST.tag, payer.tag, true);
+  view.setFloat64(start + PAID_APPEND_REQUEST.amountPerMs, payer.amountPerMs, true);
+  view.setFloat64(start + PAID_APPEND_REQUEST.usedMsMax, payer.usedMsMax, true);
+}
+
+function takePayer(view: DataView, start: number): Payer {
+  return {
+    set: view.getInt32(start + PAID_APPEND_REQUEST.set, true),
+    tag: view.getInt32(start + PAID_APPEND_REQUEST.tag, true),
+    amountPerMs: view.getFloat64(start + PAID_APPEND_REQUEST.amountPerMs, true),
+    usedMsMax: view.getFloat64(start + PAID_APPEND_REQUEST.usedMsMax, true),
+  };
+}
 
 function takeOutcome(tag: number, view: DataView, start: number, asker: AppendSink): void {
   asker.appended(
@@ -164,7 +187,13 @@ export class RemoteAppends implements AppendSink {
   }
 
   /** Executes the append that is requested in the ring at `start`. */
-  take(correlation: number, view: DataView, start: number, target: Pick<LeaderAppends, 'appendHere'>): void {
+  take(
+    correlation: number,
+    view: DataView,
+    start: number,
+    bytes: number,
+    target: Pick<LeaderAppends, 'appendHere'>,
+  ): void {
     const place = view.getInt32(start + APPEND_REQUEST.place, true) >>> 0;
     const length = view.getInt32(start + APPEND_REQUEST.length, true);
     target.appendHere(
@@ -178,6 +207,7 @@ export class RemoteAppends implements AppendSink {
       this,
       correlation,
       0,
+      bytes === PAID_APPEND_REQUEST.bytes ? takePayer(view, start) : null,
     );
   }
 

@@ -12,6 +12,7 @@ import { empty } from '../base/empty.ts';
 import { TimerQueue } from '../base/timer_queue.ts';
 import type { CallHeader } from '../calls/call_header.ts';
 import type { ThreadCalls } from '../calls/thread_calls.ts';
+import type { WorkTimer } from '../calls/work_timer.ts';
 import type { AbortedTransactions } from '../log/aborted_transactions.ts';
 import type { LogReader } from '../log/log_reader.ts';
 import type { ReadPosition } from '../log/read_position.ts';
@@ -42,6 +43,7 @@ import { SteppedRequests } from './stepped_requests.ts';
 
 export interface RequestsOptions extends HostView {
   readonly quotas: ClientQuotas;
+  readonly timer: WorkTimer;
   readonly thread: number;
   readonly arena: Arena;
   readonly diskThrottles: DiskThrottles;
@@ -141,9 +143,9 @@ export class Requests implements ApiHost, AppendSink {
   /** Runs the handler of a new request, and charges the request to the quotas of its client. */
   handleWithQuotas(request: Request): void {
     this.quotas.begin(request, this);
-    this.quotas.beginWork(request, this);
+    const former = this.#options.timer.switchTo(request.payer);
     this.handlers.of(request.apiKey).handle(request, this);
-    this.quotas.endWork(request, this);
+    this.#options.timer.switchTo(former);
   }
 
   body(request: Request): ByteReader {
@@ -207,9 +209,9 @@ export class Requests implements ApiHost, AppendSink {
     for (let left = this.#resumed.length; left > 0 && !this.codecs.isTurnUsed; left--) {
       const [request, paused] = this.#resumed.shift()!;
       this.codecs.beginShare();
-      if (request.account !== null) this.quotas.beginWork(request, this);
+      const former = this.#options.timer.switchTo(request.payer);
       const isFinished = paused.proceed();
-      if (request.account !== null) this.quotas.endWork(request, this);
+      this.#options.timer.switchTo(former);
       if (!isFinished) continue;
       const connection = request.origin as Connection;
       connection.hasPausedRequest = false;
@@ -224,9 +226,9 @@ export class Requests implements ApiHost, AppendSink {
     this.codecs.beginShare();
     const { next } = this.#stepped;
     if (next === undefined) return;
-    this.quotas.beginWork(next, this);
+    const former = this.#options.timer.switchTo(next.payer);
     const finished = this.#stepped.continue();
-    this.quotas.endWork(next, this);
+    this.#options.timer.switchTo(former);
     if (finished === null) return;
     this.handled(finished);
     this.returned(finished);
@@ -270,7 +272,19 @@ export class Requests implements ApiHost, AppendSink {
     if (this.shards > 1) (request.origin as Connection).majority.add(owner);
     if (owner === this.#options.thread) {
       const { appends, arena } = this.#options;
-      appends.appendHere(slot, rowEpoch, arena, start, end, request.acks, origin, this, request.index, at);
+      appends.appendHere(
+        slot,
+        rowEpoch,
+        arena,
+        start,
+        end,
+        request.acks,
+        origin,
+        this,
+        request.index,
+        at,
+        request.payer,
+      );
     } else {
       (request.origin as Connection).sentToOtherShard(request);
       this.#options.router.send(owner, request.index, at, slot, rowEpoch, start, end - start, request.acks, origin);
@@ -327,7 +341,14 @@ export class Requests implements ApiHost, AppendSink {
     write: (writer: ByteWriter) => void,
     answered: (response: ByteReader | null) => void,
   ): void {
-    this.#options.calls.ask(thread, header, write, answered);
+    const { calls, timer } = this.#options;
+    const payer = header.client?.payer;
+    if (payer === undefined) return calls.ask(thread, header, write, answered);
+    calls.ask(thread, header, write, (response) => {
+      const former = timer.switchTo(payer);
+      answered(response);
+      timer.switchTo(former);
+    });
   }
 
   park(request: Request, first?: number): void {
@@ -374,9 +395,9 @@ export class Requests implements ApiHost, AppendSink {
   }
 
   readonly #retryFetch = (request: Request): void => {
-    if (request.account !== null) this.quotas.beginWork(request, this);
+    const former = this.#options.timer.switchTo(request.payer);
     this.handlers.fetch.retry(request, this);
-    if (request.account !== null) this.quotas.endWork(request, this);
+    this.#options.timer.switchTo(former);
   };
 
   /** Answers the fetches that wait for a partition that no longer exists. */

@@ -7,6 +7,7 @@ import type { Stalls } from '../base/stalls.ts';
 import { ZERO_UUID } from '../base/uuid.ts';
 import type { ProducerIds } from '../calls/producer_ids.ts';
 import { CONTROL, type ThreadCalls } from '../calls/thread_calls.ts';
+import type { WorkTimer } from '../calls/work_timer.ts';
 import type { NodeConfig } from '../config/node_config.ts';
 import type { MetadataImage } from '../metadata/metadata_image.ts';
 import type { TopicPartitions, TransactionVerifier } from '../partition/transaction_verifier.ts';
@@ -46,6 +47,7 @@ interface ServingOptions {
   /** By thread. Null for this shard. */
   readonly channels: readonly (Channel | null)[];
   readonly calls: ThreadCalls;
+  readonly timer: WorkTimer;
   readonly verifier: TransactionVerifier;
   readonly producerIds: ProducerIds;
   readonly wakeUnlessInTurn: () => void;
@@ -53,18 +55,18 @@ interface ServingOptions {
 
 /** Builds the serving of requests on the network and the replicas of a shard. */
 export function buildServing(options: ServingOptions, network: ShardNetwork, replicas: ShardReplicas): Serving {
-  const { ports, config, node, memory, image, stalls, channels, calls, wakeUnlessInTurn } = options;
+  const { ports, config, node, memory, image, stalls, channels, calls, timer, wakeUnlessInTurn } = options;
   const { clock, kernels, log } = ports;
   const { arena, buffers, connections, responses } = network;
   const { applier, appends, reading } = replicas;
   const { table, counters, requestCounts, self: thread } = memory;
-  const router = new AppendRouter(channels);
+  const pool = new RequestPool((text) => kernels.encodeText(text));
+  const router = new AppendRouter(channels, (index) => pool.at(index).payer);
   const remoteAppends = channels.map((channel, peer) =>
     channel === null || peer === CONTROL
       ? null
       : new RemoteAppends(channel, { bytes: memory.arenaBytes[peer - 1]!, view: memory.arenaViews[peer - 1]! }),
   );
-  const pool = new RequestPool((text) => kernels.encodeText(text));
   const sessionShare = shareOfShard(config.network.fetchSessionsMax, config.shards, thread - 1);
   const audit = new AuditLog(log, clock);
   // Control publishes no metadata before it has caught up with the leader.
@@ -85,7 +87,8 @@ export function buildServing(options: ServingOptions, network: ShardNetwork, rep
     columns: memory.columns,
     followers: memory.followers,
     leaderQuota: new ReplicationQuota(memory.replicationRates, 'leader', config.nodeId),
-    quotas: new ClientQuotas(meterContext(ports, config, memory), image.quotas),
+    quotas: new ClientQuotas(meterContext(ports, config, memory), image.quotas, timer),
+    timer,
     reader: reading.reader,
     abortedTransactions: reading.abortedTransactions,
     codecs: new MeteredCodecs(ports.codecs, clock),

@@ -17,6 +17,7 @@ import {
   STOP_REQUEST,
 } from '../calls/thread_messages.ts';
 import { CONTROL, ThreadCalls } from '../calls/thread_calls.ts';
+import { WorkTimer } from '../calls/work_timer.ts';
 import type { Coordinators } from '../coordinator/coordinators.ts';
 import { MetadataFollower } from '../metadata/metadata_follower.ts';
 import { MetadataImage } from '../metadata/metadata_image.ts';
@@ -137,7 +138,8 @@ export class Shard implements ChannelHandler {
     const channels = Array.from({ length: config.shards + 1 }, (_, peer) =>
       peer === thread ? null : memory.channel(peer),
     );
-    const execute = (call: ReceivedCall): void => this.#callDispatcher.execute(call);
+    const timer = new WorkTimer(memory.quotaBuckets, clock);
+    const execute = (call: ReceivedCall): void => timer.execute(call, this.#callDispatcher);
     const calls = new ThreadCalls({ self: thread, channels, kernels, execute, wake });
     const ask: ThreadCalls['ask'] = (peer, header, write, answered) => calls.ask(peer, header, write, answered);
     this.#calls = calls;
@@ -158,6 +160,7 @@ export class Shard implements ChannelHandler {
       stalls,
       producerIds,
       ask,
+      timer,
       ...waking,
     };
     this.#replicas = buildReplicas({ ...common, incarnationId, recoveryPoints }, this.#replicasHost(link));
@@ -190,7 +193,7 @@ export class Shard implements ChannelHandler {
   }
 
   request(peer: number, kind: number, correlation: number, view: DataView, start: number, length: number): void {
-    if (kind === APPEND) return this.#remoteAppends[peer]!.take(correlation, view, start, this.#appends);
+    if (kind === APPEND) return this.#remoteAppends[peer]!.take(correlation, view, start, length, this.#appends);
     if (kind === LATE_OUTCOME) return this.#router.takeLateOutcome(peer, view, start, this.#requests);
     if (kind === MESSAGE_PIECE) return this.#calls.takePiece(peer, view, start, length);
     assert(peer === CONTROL, 'only control tells a shard what to do');
@@ -251,7 +254,7 @@ export class Shard implements ChannelHandler {
     this.#links.tick(nowMs);
     this.#coordinators.tick(nowMs);
     fetchers.takeResponses(nowMs);
-    partitions.roles.commit();
+    this.#appends.commit();
     fetchers.fetch(nowMs);
     memory.stage.enter(RESPONSES);
     // A high watermark that has just advanced may have ended the wait of fetches on this shard.

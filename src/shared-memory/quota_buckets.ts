@@ -108,6 +108,13 @@ export interface BucketKey {
   readonly tag: number;
 }
 
+/** All that a thread needs to charge a bucket. It travels with work that is done for a client on another thread. */
+export interface Payer extends BucketKey {
+  /** The allowed rate. */
+  readonly amountPerMs: number;
+  readonly usedMsMax: number;
+}
+
 /**
  * The parts of the table. Keys crowd only their own part, so a client that invents ids cannot touch the buckets of users,
  * or of client ids that a quota names.

@@ -48,16 +48,16 @@ test('appends arrive whole and in order, with or without credit, and each outcom
       fc.array(fc.nat(7), { minLength: 1, maxLength: 30 }),
       (appends, rhythm) => {
         const { asker, owner, channel } = pair(2048);
-        const router = new AppendRouter([null, null, channel]);
+        const router = new AppendRouter([null, null, channel], () => null);
         const arena = { bytes: owner.arenaBytes[0]!, view: owner.arenaViews[0]! };
         const remote = new RemoteAppends(owner.channel(1), arena);
         const asked: Asked[] = [];
         const arrived: (readonly number[])[] = [];
         const outcomes: string[] = [];
         const owns: ChannelHandler = {
-          request: (_peer, kind, correlation, view, start) => {
+          request: (_peer, kind, correlation, view, start, length) => {
             assert.equal(kind, APPEND);
-            remote.take(correlation, view, start, {
+            remote.take(correlation, view, start, length, {
               appendHere: (slot, rowEpoch, memory, from, end, acks, origin, sink, ref, at) => {
                 assert.equal(memory, arena);
                 assert.equal(origin, slot + 7);
@@ -118,7 +118,7 @@ test('appends arrive whole and in order, with or without credit, and each outcom
 
 test('I18: appends that wait long for other replicas leave the ring to the others, and get their outcomes at last', () => {
   const { asker, owner, channel } = pair(2048);
-  const router = new AppendRouter([null, null, channel]);
+  const router = new AppendRouter([null, null, channel], () => null);
   const arena = { bytes: owner.arenaBytes[0]!, view: owner.arenaViews[0]! };
   const remote = new RemoteAppends(owner.channel(1), arena);
   const waiting: Asked[] = [];
@@ -129,8 +129,8 @@ test('I18: appends that wait long for other replicas leave the ring to the other
     released: (ref, at) => released.push(`${ref},${at}`),
   };
   const owns: ChannelHandler = {
-    request: (_peer, _kind, correlation, view, start) =>
-      remote.take(correlation, view, start, {
+    request: (_peer, _kind, correlation, view, start, length) =>
+      remote.take(correlation, view, start, length, {
         appendHere: (_slot, _incarnation, _memory, _start, _end, _acks, _origin, to, ref, at) =>
           void waiting.push({ sink: to, ref: to.released!(ref, at), at }),
       }),
@@ -138,7 +138,7 @@ test('I18: appends that wait long for other replicas leave the ring to the other
     creditReturned: () => {},
   };
   const asks: ChannelHandler = {
-    request: (peer, kind, _correlation, view, start) => {
+    request: (peer, kind, _correlation, view, start, length) => {
       assert.equal(kind, LATE_OUTCOME);
       router.takeLateOutcome(peer, view, start, sink);
     },

@@ -7,6 +7,7 @@ import type { NodeView } from '../../src/api/host.ts';
 import { MeteredCodecs } from '../../src/api/metered_codecs.ts';
 import { ReplicationQuota } from '../../src/api/fetch/replication_quota.ts';
 import type { ReceivedCall } from '../../src/calls/call_header.ts';
+import { WorkTimer } from '../../src/calls/work_timer.ts';
 import { ThreadCalls } from '../../src/calls/thread_calls.ts';
 import { APPEND, LATE_OUTCOME, MESSAGE_PIECE } from '../../src/calls/thread_messages.ts';
 import { ByteReader, ByteWriter } from '../../src/base/bytes.ts';
@@ -188,7 +189,8 @@ export class SmallShard implements ChannelHandler {
         this.connections.settled(connection);
       },
     });
-    this.router = new AppendRouter([memory.channel(0), null, memory.channel(2)]);
+    this.router = new AppendRouter([memory.channel(0), null, memory.channel(2)], (index) => this.pool.at(index).payer);
+    const timer = new WorkTimer(memory.quotaBuckets, clock);
     const executors = new PartitionExecutors(this.#partitions());
     this.threadCalls = new ThreadCalls({
       self: 1,
@@ -231,7 +233,9 @@ export class SmallShard implements ChannelHandler {
       quotas: new ClientQuotas(
         meterContext({ entropy: { fill: () => {}, uint32: () => 7 }, log }, resolveNode(''), memory),
         this.image.quotas,
+        timer,
       ),
+      timer,
       reader: overrides.reader ?? (null as unknown as LogReader),
       abortedTransactions: null as unknown as AbortedTransactions,
       codecs: new MeteredCodecs(realCodecs(), clock),
@@ -250,7 +254,7 @@ export class SmallShard implements ChannelHandler {
       connections: this.connections,
       responses: this.#responses,
       pool: this.pool,
-      appends: new LeaderAppends(this.#partitions(), memory.markerCounts),
+      appends: new LeaderAppends(this.#partitions(), memory.markerCounts, timer),
       parked: this.parked,
       router: this.router,
       calls: this.threadCalls,
@@ -378,10 +382,10 @@ export class SmallShard implements ChannelHandler {
   }
 
   readonly #owner: ChannelHandler = {
-    request: (_peer, kind, correlation, view, start) => {
+    request: (_peer, kind, correlation, view, start, length) => {
       assert.equal(kind, APPEND);
       const arena = { bytes: this.#other.arenaBytes[0]!, view: this.#other.arenaViews[0]! };
-      new RemoteAppends(this.#other.channel(1), arena).take(correlation, view, start, {
+      new RemoteAppends(this.#other.channel(1), arena).take(correlation, view, start, length, {
         appendHere: (slot, rowEpoch, { bytes }, from, end, acks, _origin, sink, ref, at) => {
           assert.deepEqual([slot, rowEpoch], [1, 71]);
           const records = bytes.subarray(from, end);

@@ -1,3 +1,4 @@
+import type { WorkTimer } from '../../calls/work_timer.ts';
 import type { QuotasImage } from '../../metadata/quotas_image.ts';
 import { ApiKey } from '../../protocol/api_keys.ts';
 import { throttleTimeAt } from '../../protocol/throttle_time.ts';
@@ -28,11 +29,10 @@ export class ClientQuotas {
   readonly #quotas: QuotasImage;
   /** A connection has one session at a time, so its account goes with it. */
   readonly #accounts = new WeakMap<Session, ClientAccount>();
-  /** The request whose handler is running, if its time is measured. */
-  #working: Request | null = null;
-  #workingSinceMs = 0;
+  readonly #timer: WorkTimer;
 
-  constructor(context: MeterContext, quotas: QuotasImage) {
+  constructor(context: MeterContext, quotas: QuotasImage, timer: WorkTimer) {
+    this.#timer = timer;
     this.#context = context;
     this.#quotas = quotas;
   }
@@ -51,27 +51,12 @@ export class ClientQuotas {
     if (debtMs > 0) throttle(request, produced!, debtMs, host);
   }
 
-  /** Starts to measure a piece of a handler's work. */
-  beginWork(request: Request, host: ApiHost): void {
-    if (request.account === null || request.account.time === null) return;
-    this.#working = request;
-    this.#workingSinceMs = host.clock.monotonicMs();
-  }
-
-  /** Charges the time since `beginWork`. */
-  endWork(request: Request, host: ApiHost): void {
-    if (this.#working !== request) return;
-    this.#working = null;
-    const nowMs = host.clock.monotonicMs();
-    request.account?.time?.charge(nowMs - this.#workingSinceMs, nowMs);
-  }
-
   /** Throttles the client of a request if it has used too much time. */
   checkTime(request: Request, host: ApiHost): void {
-    this.endWork(request, host);
     const time = request.account?.time ?? null;
     // A producer without acknowledgements could not be told why its connection stands still. Kafka spares it too.
     if (time === null || request.silent) return;
+    this.#timer.settle();
     const debtMs = time.debtMs(host.clock.monotonicMs());
     if (debtMs > 0) throttle(request, time, Math.min(debtMs, time.windowMs), host);
   }
@@ -85,6 +70,7 @@ export class ClientQuotas {
     const isOfNode = plan.replicaId >= 0 || (plan.replicaId === COMPARING_TOOL && account.hasIdOfNode);
     if (isOfNode && mayActAsNode(request, host)) {
       request.account = null;
+      this.#timer.waive();
       return;
     }
     const { fetched } = account;

@@ -1,7 +1,7 @@
 import type { QuotaConfig, QuotaWindows } from '../../config/quota_config.ts';
 import type { Entropy } from '../../port/entropy.ts';
 import type { Log, LogFields } from '../../port/log.ts';
-import type { BucketKey, BucketRegion, QuotaBuckets } from '../../shared-memory/quota_buckets.ts';
+import type { BucketKey, BucketRegion, Payer, QuotaBuckets } from '../../shared-memory/quota_buckets.ts';
 import { CLIENT_ID, entityText, IP, type AppliedQuota, type QuotaName } from './quota_rules.ts';
 
 /** What the meters of one thread share. */
@@ -30,14 +30,12 @@ export function meterContext(
 export class QuotaMeter {
   /** Length of one window of the quota. */
   readonly windowMs: number;
+  readonly payer: Payer;
   readonly #context: MeterContext;
   readonly #quota: AppliedQuota;
   readonly #bucketName: string;
-  readonly #key: BucketKey;
   #logKey: BucketKey | null = null;
-  readonly #amountPerMs: number;
   readonly #burstMs: number;
-  readonly #debtMsMax: number;
 
   constructor(context: MeterContext, quota: AppliedQuota) {
     const { name, value, parts, sharedBy } = quota;
@@ -48,28 +46,29 @@ export class QuotaMeter {
     this.#quota = quota;
     // The value is part of the name, so that a debt that was run up at a low rate ends when the rate is raised.
     this.#bucketName = JSON.stringify([name, value, parts.map(({ entityType }) => entityType), sharedBy]);
-    this.#key = buckets.keyOf(regionOf(quota), this.#bucketName, entropy);
-    this.#amountPerMs = Math.max(AMOUNT_PER_MS_MIN, value / (name === 'request_percentage' ? 100 : 1000));
+    const { set, tag } = buckets.keyOf(regionOf(quota), this.#bucketName, entropy);
+    const amountPerMs = Math.max(AMOUNT_PER_MS_MIN, value / (name === 'request_percentage' ? 100 : 1000));
     this.#burstMs = Math.min(burstMsOf(name, windows), THROTTLE_MS_MAX);
     // A pause for request time lasts one window at most, so it may never pay the debt. Kafka forgets it with its windows.
-    this.#debtMsMax = name === 'request_percentage' ? this.#burstMs : THROTTLE_MS_MAX;
+    const debtMsMax = name === 'request_percentage' ? this.#burstMs : THROTTLE_MS_MAX;
+    this.payer = { set, tag, amountPerMs, usedMsMax: this.#burstMs + debtMsMax };
   }
 
   /** Counts an amount that was used. Returns the debt in whole milliseconds. */
   charge(amount: number, nowMs: number): number {
-    const usedMsMax = this.#burstMs + this.#debtMsMax;
-    return this.#debtOf(this.#context.buckets.charge(this.#key, amount / this.#amountPerMs, usedMsMax, nowMs));
+    const { payer } = this;
+    return this.#debtOf(this.#context.buckets.charge(payer, amount / payer.amountPerMs, payer.usedMsMax, nowMs));
   }
 
   /** Returns the debt in whole milliseconds, as it would be if `amount` were charged. */
   debtMs(nowMs: number, amount = 0): number {
-    return this.#debtOf(this.#context.buckets.usedMs(this.#key, nowMs) + amount / this.#amountPerMs);
+    return this.#debtOf(this.#context.buckets.usedMs(this.payer, nowMs) + amount / this.payer.amountPerMs);
   }
 
   /** Returns how much can be used now without a debt, but at least the amount of one window. */
   allowance(nowMs: number): number {
-    const leftMs = this.#burstMs - this.#context.buckets.usedMs(this.#key, nowMs);
-    return Math.ceil(Math.max(leftMs, this.windowMs) * this.#amountPerMs);
+    const leftMs = this.#burstMs - this.#context.buckets.usedMs(this.payer, nowMs);
+    return Math.ceil(Math.max(leftMs, this.windowMs) * this.payer.amountPerMs);
   }
 
   /**

@@ -1,11 +1,14 @@
+import type { WorkTimer } from '../../calls/work_timer.ts';
 import type { ProducerId } from '../../log/producer_id.ts';
 import type { Marker } from '../../log/transaction_marker.ts';
 import type { AppendOrigin } from '../../partition/append_origin.ts';
 import type { AppendSink } from '../../partition/append_queue.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
 import type { MarkerCounts } from '../../shared-memory/marker_counts.ts';
+import type { Payer } from '../../shared-memory/quota_buckets.ts';
 import type { OwnedPartitions } from './owned_partitions.ts';
 import type { Replica } from './replica.ts';
+import type { CommittingPartition } from './replica_roles.ts';
 
 /** Memory with records: the arena of the shard that received them, or a batch of a coordinator. */
 export interface AppendMemory {
@@ -17,10 +20,14 @@ export interface AppendMemory {
 export class LeaderAppends {
   readonly #partitions: OwnedPartitions;
   readonly #markerCounts: MarkerCounts;
+  readonly #timer: WorkTimer;
+  /** The staged bytes of clients with a quota of request time. Null until there is such a client. */
+  #unpaid: WeakMap<CommittingPartition, [Payer, number][]> | null = null;
   /** The wall clock, as it was read at the start of the turn. */
   wallMs = 0;
 
-  constructor(partitions: OwnedPartitions, markerCounts: MarkerCounts) {
+  constructor(partitions: OwnedPartitions, markerCounts: MarkerCounts, timer: WorkTimer) {
+    this.#timer = timer;
     this.#markerCounts = markerCounts;
     this.#partitions = partitions;
   }
@@ -37,14 +44,46 @@ export class LeaderAppends {
     sink: AppendSink,
     ref: number,
     at: number,
+    payer: Payer | null = null,
   ): void {
     const partition = this.#replica(slot, rowEpoch);
     if (partition === null || partition.leader === null) {
       return sink.appended(ref, at, ErrorCode.NOT_LEADER_OR_FOLLOWER, -1, -1, -1, -1);
     }
     if (partition.hasNoSpace) return sink.appended(ref, at, ErrorCode.KAFKA_STORAGE_ERROR, -1, -1, -1, -1);
-    partition.leader.append(memory, start, end, acks, origin, this.wallMs, sink, ref, at);
-    this.#partitions.roles.touched(partition.leader);
+    const { leader } = partition;
+    if (payer === null) leader.append(memory, start, end, acks, origin, this.wallMs, sink, ref, at);
+    else {
+      const former = this.#timer.switchTo(payer);
+      const { stagedBytes } = leader.log;
+      leader.append(memory, start, end, acks, origin, this.wallMs, sink, ref, at);
+      this.#noteUnpaid(leader, payer, leader.log.stagedBytes - stagedBytes);
+      this.#timer.switchTo(former);
+    }
+    this.#partitions.roles.touched(leader);
+  }
+
+  /** Writes the staged batches of this turn. The clients whose batches share a write also share its time. */
+  commit(): void {
+    this.#partitions.roles.commit(this.#commitPartition);
+  }
+
+  readonly #commitPartition = (partition: CommittingPartition): void => {
+    const unpaid = this.#unpaid?.get(partition);
+    if (unpaid === undefined || !partition.needsCommit) return partition.commit();
+    this.#unpaid!.delete(partition);
+    this.#commitPaid(partition, unpaid);
+  };
+
+  #commitPaid(partition: CommittingPartition, unpaid: readonly [Payer, number][]): void {
+    this.#timer.share(unpaid, partition.log.stagedBytes, () => partition.commit());
+  }
+
+  #noteUnpaid(leader: CommittingPartition, payer: Payer, bytes: number): void {
+    if (bytes <= 0) return;
+    const unpaid = (this.#unpaid ??= new WeakMap()).get(leader);
+    if (unpaid === undefined) this.#unpaid.set(leader, [[payer, bytes]]);
+    else unpaid.push([payer, bytes]);
   }
 
   /** See `LeaderPartition.appendMarker`. A marker may use the reserve of a disk, because consumers wait for it. */

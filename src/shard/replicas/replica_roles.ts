@@ -39,8 +39,10 @@ export interface ReplicaRolesHost {
 }
 
 /** The leader or a follower of a partition, with batches that wait for the end of the turn. */
-interface CommittingPartition {
+export interface CommittingPartition {
   isTouched: boolean;
+  readonly needsCommit: boolean;
+  readonly log: { readonly stagedBytes: number };
   commit(): void;
 }
 
@@ -103,14 +105,14 @@ export class ReplicaRoles implements LeaderHost {
   }
 
   /** Writes the staged batches of this turn, log by log. */
-  commit(): void {
+  commit(commitPartition: (partition: CommittingPartition) => void): void {
     const touched = this.#touched;
     this.#touched = this.#spareTouched;
     this.#spareTouched = touched;
     this.#isCommitting = true;
     for (const partition of touched) {
       partition.isTouched = false;
-      partition.commit();
+      commitPartition(partition);
     }
     empty(touched);
     this.#isCommitting = false;

@@ -3,6 +3,7 @@ import { descriptorShares } from '../../base/descriptor_shares.ts';
 import type { Stalls } from '../../base/stalls.ts';
 import type { Uuid } from '../../base/uuid.ts';
 import type { ThreadCalls } from '../../calls/thread_calls.ts';
+import type { WorkTimer } from '../../calls/work_timer.ts';
 import type { Link } from '../../client/link.ts';
 import type { NodeConfig } from '../../config/node_config.ts';
 import type { MetadataImage } from '../../metadata/metadata_image.ts';
@@ -46,6 +47,7 @@ interface ReplicasOptions {
   readonly image: MetadataImage;
   readonly stalls: Stalls;
   readonly link: Link;
+  readonly timer: WorkTimer;
   readonly ask: ThreadCalls['ask'];
   /** Schedules a turn. */
   readonly wake: () => void;
@@ -121,7 +123,7 @@ export function buildReplicas(options: ReplicasOptions, host: ReplicasHost): Sha
     options.stalls,
   );
   files.divide(0);
-  const appends = new LeaderAppends(partitions, memory.markerCounts);
+  const appends = new LeaderAppends(partitions, memory.markerCounts, options.timer);
   const executors = new PartitionExecutors(partitions);
   return { applier, partitions, appends, executors, replication, fetchers, reading, stalls };
 }
