@@ -130,6 +130,7 @@ import {
   replaceResponse,
 } from './compaction_calls.ts';
 import { ownerRequest, ownerResponse } from './partition_calls.ts';
+import { issuerKeysRequest, issuerKeysResponse } from './issuer_calls.ts';
 import { repairRequest, repairResponse } from './repair_calls.ts';
 
 /** Every call between threads, by name, with its route and its messages. */
@@ -220,6 +221,9 @@ export const Call = numbered({
     }),
     message('TakeOverResponse', { versions: '0', fields: {} }),
   ),
+
+  // Logins.
+  FetchIssuerKeys: call('shard', issuerKeysRequest, issuerKeysResponse),
 
   // Stalls. Control asks the shards for theirs.
   DescribeStalls: call('control', describeStallsRequest, describeStallsResponse),

@@ -324,9 +324,10 @@ export class Shard implements ChannelHandler {
 
   #buildCallDispatcher(nodeId: number): CallDispatcher {
     const { partitions, executors, replication } = this.#replicas;
-    const { moves } = this.#network;
+    const { moves, issuers } = this.#network;
     const parts = [
       moves,
+      issuers,
       partitions.compactions,
       partitions.repairs,
       executors,

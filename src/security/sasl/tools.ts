@@ -5,7 +5,8 @@ import type { Entropy } from '../../port/entropy.ts';
 import type { Kerberos } from '../../port/kerberos.ts';
 import type { Kernels } from '../../port/kernels.ts';
 import type { Log } from '../../port/log.ts';
-import type { OAuth } from '../../port/oauth.ts';
+import type { DocumentRequest, OAuth } from '../../port/oauth.ts';
+import type { Fetched } from './oauth/key_fetches.ts';
 
 /** What both sides of an exchange need of their thread. */
 export interface SaslTools {
@@ -24,8 +25,8 @@ export interface ServerTools extends SaslTools {
   /** `delegation.token.secret.key` */
   readonly tokenSecretKey: string | null;
   readonly log: Log;
-  /** How many threads of the node serve the same listeners. */
-  readonly shards: number;
+  /** Returns the function that fetches the keys of an OAuth issuer, within the node's limit on such fetches. */
+  readonly keyFetcherOf: (endpoint: DocumentRequest) => (done: Fetched) => void;
 }
 
 export function textOf({ kernels }: SaslTools, token: Uint8Array): string {

@@ -14,6 +14,7 @@ import type { Connection } from './connection.ts';
 import { ConnectionGate } from './connection_gate.ts';
 import { ConnectionMoves } from './connection_moves.ts';
 import { Connections } from './connections.ts';
+import { IssuerFetches } from './issuer_fetches.ts';
 import { Responses } from './responses.ts';
 import { SendBuffers } from './send_buffers.ts';
 
@@ -27,6 +28,7 @@ export interface ShardNetwork {
   readonly connections: Connections;
   readonly responses: Responses;
   readonly moves: ConnectionMoves;
+  readonly issuers: IssuerFetches;
 }
 
 interface NetworkOptions {
@@ -64,6 +66,7 @@ export function buildNetwork(options: NetworkOptions, host: NetworkHost): ShardN
   const buffers = new SendBuffers(config.network.arenaBytes);
   // Failed logins have their own share of the log, so that a flood of them hides no denied operation.
   const audit = new AuditLog(log, clock);
+  const issuers = new IssuerFetches({ ports, thread, ask, wake });
   const connections: Connections = new Connections(config.network, arena, counters, buffers, clock, log, {
     wake,
     wakeUnlessInTurn: host.wakeUnlessInTurn,
@@ -77,7 +80,7 @@ export function buildNetwork(options: NetworkOptions, host: NetworkHost): ShardN
       wake();
     },
     listenerName: (listener) => config.listeners[listener]!.name,
-    saslListeners: saslListenersOf(options, audit),
+    saslListeners: saslListenersOf(options, audit, issuers),
     certificates: new CertificateLogins(config.listeners, audit),
   });
   const gate = new ConnectionGate({
@@ -111,10 +114,15 @@ export function buildNetwork(options: NetworkOptions, host: NetworkHost): ShardN
       moves.consider(connection);
     },
   });
-  return { arena, buffers, gate, connections, responses, moves };
+  return { arena, buffers, gate, connections, responses, moves, issuers };
 }
 
-function saslListenersOf({ ports, config, users }: NetworkOptions, audit: AuditLog): (SaslListener | null)[] {
-  const tools = { ...ports, users, tokenSecretKey: config.delegationTokens.secretKey, shards: config.shards };
+function saslListenersOf(
+  { ports, config, users }: NetworkOptions,
+  audit: AuditLog,
+  issuers: IssuerFetches,
+): (SaslListener | null)[] {
+  const keyFetcherOf: ServerTools['keyFetcherOf'] = (endpoint) => issuers.fetcherOf(endpoint);
+  const tools = { ...ports, users, tokenSecretKey: config.delegationTokens.secretKey, keyFetcherOf };
   return config.listeners.map(({ name, sasl }) => sasl && new SaslListener(name, sasl, tools, audit));
 }

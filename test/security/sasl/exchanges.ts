@@ -41,7 +41,7 @@ export class Thread {
   readonly tools: ServerTools;
   #fetches: Promise<void>[] = [];
 
-  constructor(shards = 1) {
+  constructor() {
     const oauth = createOAuth();
     const keep = (message: string, fields?: object): void =>
       void this.lines.push(`${message} ${JSON.stringify(fields)}`);
@@ -58,7 +58,7 @@ export class Thread {
         },
       },
       log: { info: keep, warn: keep, error: keep },
-      shards,
+      keyFetcherOf: (endpoint) => (done) => this.tools.oauth.fetch(endpoint, done),
       users: () => null,
       tokenSecretKey: null,
     };

@@ -57,7 +57,7 @@ export class LoginBench {
       tokenSecretKey: 'the key of the cluster',
       ...simLogins(clock),
       log: { info() {}, warn() {}, error() {} },
-      shards: 1,
+      keyFetcherOf: () => assert.fail('no listener has an issuer'),
       ...overrides,
     };
   }

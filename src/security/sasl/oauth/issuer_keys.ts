@@ -3,10 +3,11 @@ import type { IssuerKeysConfig } from '../../../config/oauth_server_config.ts';
 import type { Timer } from '../../../port/clock.ts';
 import type { Log } from '../../../port/log.ts';
 import { OAuthFailure, type FetchedDocument, type KeySet } from '../../../port/oauth.ts';
+import { FETCH_INTERVAL_MS, type Fetched } from './key_fetches.ts';
 import type { OAuthPorts } from './oauth_ports.ts';
 
-/** A node fetches keys once in this time at most, on average. */
-const FETCH_INTERVAL_MS = 1_000;
+/** Bounds the memory of the tokens that wait for a fetch. Further ones are refused. */
+const WAITING_CHARACTERS_MAX = 8 * 1024 * 1024;
 
 /**
  * One thread's copy of the public keys of an issuer. It fetches them at once, then regularly, and when a token names an
@@ -16,23 +17,22 @@ export class IssuerKeys {
   readonly #config: IssuerKeysConfig;
   readonly #ports: OAuthPorts;
   readonly #log: Log;
-  readonly #intervalMs: number;
+  readonly #fetchDocument: (done: Fetched) => void;
   #keys: KeySet | null = null;
   #confirmedMs = -Infinity;
-  /** When a token has last caused a fetch. */
-  #demandedMs = -Infinity;
   #failures = 0;
   /** Who waits for the fetch that is under way. Null if none is. */
   #waiting: (() => void)[] | null = null;
+  #waitingCharacters = 0;
   #timer: Timer | null = null;
   #isClosed = false;
 
-  /** @param threads how many threads of the node have such a copy. They share the rate of fetches. */
-  constructor(config: IssuerKeysConfig, ports: OAuthPorts, log: Log, threads: number) {
+  /** @param fetchDocument limits the rate of fetches, for all threads of the node */
+  constructor(config: IssuerKeysConfig, ports: OAuthPorts, log: Log, fetchDocument: (done: Fetched) => void) {
     this.#config = config;
     this.#ports = ports;
     this.#log = log;
-    this.#intervalMs = FETCH_INTERVAL_MS * threads;
+    this.#fetchDocument = fetchDocument;
     ports.oauth.whenClosed(() => {
       this.#isClosed = true;
       this.#timer?.cancel();
@@ -43,8 +43,11 @@ export class IssuerKeys {
   /** Checks the signature of a token. `done` gets null if the issuer has made it, or else the reason. */
   verify(token: string, done: (fault: string | null) => void): void {
     this.#verifyNow(token, (fault, mayNeedKeys) => {
-      if (mayNeedKeys && this.#demandFetch()) this.#waiting!.push(() => this.#verifyNow(token, (last) => done(last)));
-      else done(fault);
+      if (!mayNeedKeys || this.#isClosed || this.#waitingCharacters > WAITING_CHARACTERS_MAX) return done(fault);
+      const resume = (): void => this.#verifyNow(token, (last) => done(last));
+      this.#waitingCharacters += token.length;
+      if (this.#waiting === null) this.#fetch([resume]);
+      else this.#waiting.push(resume);
     });
   }
 
@@ -62,22 +65,12 @@ export class IssuerKeys {
     });
   }
 
-  /** Begins a fetch if the rate allows it. Returns whether one is under way. */
-  #demandFetch(): boolean {
-    if (this.#waiting !== null) return true;
-    const nowMs = this.#ports.clock.monotonicMs();
-    if (this.#isClosed || nowMs - this.#demandedMs < this.#intervalMs) return false;
-    this.#demandedMs = nowMs;
-    this.#fetch();
-    return true;
-  }
-
-  #fetch(): void {
-    const waiting: (() => void)[] = [];
+  #fetch(waiting: (() => void)[] = []): void {
     this.#waiting = waiting;
     this.#timer?.cancel();
-    this.#ports.oauth.fetch(this.#config.endpoint, (outcome) => {
+    this.#fetchDocument((outcome) => {
       this.#waiting = null;
+      this.#waitingCharacters = 0;
       if (!this.#isClosed) this.#take(this.#keysIn(outcome));
       for (const resume of waiting) resume();
     });
@@ -108,6 +101,6 @@ export class IssuerKeys {
       });
     }
     const pauseMs = this.#failures === 0 ? refreshMs : pauseMsAfter(this.#failures, backoff);
-    this.#timer = clock.schedule(Math.max(pauseMs, this.#intervalMs), () => this.#fetch());
+    this.#timer = clock.schedule(Math.max(pauseMs, FETCH_INTERVAL_MS), () => this.#fetch());
   }
 }

@@ -15,7 +15,7 @@ import { TokenSupply } from './token_supply.ts';
 export function oauthServer(config: MechanismConfig, tools: ServerTools): () => ServerExchange {
   const { keys, claims, problems } = readOAuthServer(config);
   assert(problems.length === 0, 'a listener with faulty configs does not start');
-  const issuerKeys = keys && new IssuerKeys(keys, tools, tools.log, tools.shards);
+  const issuerKeys = keys && new IssuerKeys(keys, tools, tools.log, tools.keyFetcherOf(keys.endpoint));
   return () => new OAuthServerExchange(claims, issuerKeys, tools);
 }
 

@@ -4,6 +4,7 @@ import { after, test } from 'node:test';
 import { createAuthority, issueCertificate } from '../../../../src/platform/tls/certificates.ts';
 import type { ServerExchange } from '../../../../src/security/sasl/mechanism.ts';
 import { oauthServer } from '../../../../src/security/sasl/oauth/oauthbearer.ts';
+import type { ServerTools } from '../../../../src/security/sasl/tools.ts';
 import { mechanism, serverStep, Thread } from '../exchanges.ts';
 import { encodePart, Issuer, SigningKey } from './issuer.ts';
 
@@ -114,21 +115,31 @@ test('a token that has just expired, or never does, gets a session with an end',
   }
 });
 
-test('a new key is fetched when a token names it, but unknown keys cause one fetch a second for all threads', async () => {
+test('tokens that come before the keys wait for one fetch', async () => {
+  const thread = new Thread();
+  const fetches: (() => void)[] = [];
+  const keyFetcherOf: ServerTools['keyFetcherOf'] = () => (done) =>
+    void fetches.push(() => done({ status: 200, text: JSON.stringify({ keys: [rsaKey.jwk] }) }));
+  const begin = oauthServer(mechanism('OAUTHBEARER', shared.listenerConfigs), { ...thread.tools, keyFetcherOf });
+  const logins = [1, 2].map(() => outcome(begin, rsaKey.token()));
+  fetches[0]!();
+  assert.deepEqual([await Promise.all(logins), fetches.length], [['User:alice', 'User:alice'], 1]);
+});
+
+test('a new key is fetched when a token names it', async () => {
   await using issuer = await Issuer.start();
-  const thread = new Thread(2);
-  const begin = await listen(issuer.listenerConfigs, {}, thread);
+  const begin = await listen(issuer.listenerConfigs);
   issuer.keys = [key, rsaKey];
   assert.deepEqual(await Promise.all([1, 2].map(() => outcome(begin, rsaKey.token()))), ['User:alice', 'User:alice']);
-  for (const [passedMs, fetches] of [
-    [0, 2],
-    [1999, 2],
-    [1, 3],
-  ] as const) {
-    await thread.pass(passedMs);
-    for (const kid of 'abc') assert.match(await outcome(begin, key.token({}, { kid })), /no key/);
-    assert.equal(issuer.requests.length, fetches);
-  }
+  assert.equal(issuer.requests.length, 2);
+});
+
+test('only a bounded amount of tokens waits for an issuer that hangs', async () => {
+  const tools = { ...new Thread().tools, keyFetcherOf: () => () => {} };
+  const begin = oauthServer(mechanism('OAUTHBEARER', shared.listenerConfigs), tools);
+  const token = key.token({ padding: 'x'.repeat(90_000) });
+  for (let count = 0; count < 70; count++) void serverStep(begin(), message(token));
+  assert.match(await outcome(begin, token), /no current keys/);
 });
 
 test('a withdrawn key is refused after the next refresh', async () => {
