@@ -138,7 +138,7 @@ test('I18: appends that wait long for other replicas leave the ring to the other
     creditReturned: () => {},
   };
   const asks: ChannelHandler = {
-    request: (peer, kind, _correlation, view, start, length) => {
+    request: (peer, kind, _correlation, view, start) => {
       assert.equal(kind, LATE_OUTCOME);
       router.takeLateOutcome(peer, view, start, sink);
     },

@@ -21,8 +21,9 @@ import {
 import type { Encodable } from '../../../protocol/schema_language.ts';
 import { AuditLog } from '../../../security/audit_log.ts';
 import { CLUSTER } from '../../../security/authorizer/operations.ts';
+import { KeyFetches } from '../../../security/sasl/oauth/key_fetches.ts';
 import { SaslListener } from '../../../security/sasl/sasl_listener.ts';
-import type { SaslTools } from '../../../security/sasl/tools.ts';
+import type { SaslTools, ServerTools } from '../../../security/sasl/tools.ts';
 import { ANONYMOUS, Session } from '../../../security/session.ts';
 import type { ControlPorts } from '../../control_ports.ts';
 import { JoiningConnection, type JoiningConnectionOptions, type JoiningRequest } from './joining_connection.ts';
@@ -64,7 +65,11 @@ export class JoiningListener {
     const { network } = ports;
     this.#options = options;
     this.#audit = new AuditLog(ports.log, ports.clock);
-    const tools = { ...ports, users: () => null, tokenSecretKey: null, shards: 1 };
+    const keyFetcherOf: ServerTools['keyFetcherOf'] = (endpoint) => {
+      const fetches = new KeyFetches(endpoint, ports);
+      return (done) => fetches.fetch(done);
+    };
+    const tools = { ...ports, users: () => null, tokenSecretKey: null, keyFetcherOf };
     this.#ofConnections = {
       ports,
       landing: new Uint8Array(REQUEST_BYTES_MAX),
