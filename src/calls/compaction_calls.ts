@@ -46,7 +46,7 @@ export const planResponse = message('PlanCompactionResponse', {
         segments: array({ baseOffset: int64(), nextOffset: int64(), bytes: int64() }),
         firstDirtyOffset: int64(),
         endOffset: int64(),
-        laterSegments: array(int64()),
+        transactionIndexes: array({ baseOffset: int64(), entries: int32(), crc: int64() }),
         lastProducerBatches: array({ producerId: bigInt64(), lastOffset: int64(), epoch: int16() }),
         limits: struct({ segmentBytes: int64(), segmentIndexBytes: int64(), indexIntervalBytes: int64() }),
         deleteRetentionMs: float64(),

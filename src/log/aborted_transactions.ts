@@ -1,4 +1,5 @@
 import type { Disk } from '../port/disk.ts';
+import type { Kernels } from '../port/kernels.ts';
 import { RowSnapshot } from '../shared-memory/partition_table.ts';
 import type { PartitionTable } from '../shared-memory/partition_table.ts';
 import { SegmentEntry } from '../shared-memory/segment_lists.ts';
@@ -9,6 +10,7 @@ import { LoadedPages, TransactionIndexPages } from './transaction_index_pages.ts
 
 export interface AbortedTransactionsOptions {
   readonly disk: Disk;
+  readonly kernels: Kernels;
   readonly table: PartitionTable;
   readonly segmentLists: SegmentListReader;
   /** Returns the directory of the replica that the partition table has in that slot. */
@@ -66,8 +68,11 @@ export class AbortedTransactions {
       segmentLists.read(row, index, this.#entry);
       if (!table.hasSameSegments(row)) return 'changed';
       const pages = this.#indexOf(row, this.#entry.baseOffset, known);
-      const isComplete = pages.collect(offset, endOffset, row.abortedTransactions, index + 1 < row.segmentCount, out);
-      // An index that the owner has just renamed looks like that of a segment without aborted transactions.
+      const isComplete =
+        index + 1 < row.segmentCount
+          ? pages.collect(offset, endOffset, null, this.#entry.abortedCrc, out)
+          : pages.collect(offset, endOffset, row.activeAborted, row.activeAbortedCrc, out);
+      // An index that the owner has just renamed looks like a lost one.
       if (pages.hasUsedDisk && this.#hasChanged(row)) {
         this.closeSlot(row.slot);
         return 'changed';
@@ -101,8 +106,8 @@ export class AbortedTransactions {
   #indexOf(row: RowSnapshot, baseOffset: number, { indexes }: KnownPartition): TransactionIndexPages {
     let pages = indexes.get(baseOffset);
     if (pages === undefined) {
-      const { disk, directoryOf } = this.#options;
-      pages = new TransactionIndexPages(disk, this.#loaded, directoryOf(row.slot), baseOffset);
+      const { disk, kernels, directoryOf } = this.#options;
+      pages = new TransactionIndexPages(disk, kernels, this.#loaded, directoryOf(row.slot), baseOffset);
       indexes.set(baseOffset, pages);
     }
     return pages;

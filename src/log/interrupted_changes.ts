@@ -8,6 +8,7 @@ import { onlyMillraceName } from './new_log.ts';
 import { markSegmentDeleted, unlinkDeletedSegment } from './segment_files.ts';
 import { baseOffsetOf, cleanedSuffix, deletedSuffix, segmentPath, swapSuffix } from './segment_names.ts';
 import { finishSwaps, replacedSuffixes } from './segment_swap.ts';
+import { parseIndexMark } from './transaction_index_marks.ts';
 
 /** Returns whether an interrupted removal, replacement or file write has left this file behind. */
 export function isLeftover(name: string): boolean {
@@ -16,7 +17,8 @@ export function isLeftover(name: string): boolean {
 }
 
 const MARK_NAMES = new Set([onlyMillraceName, gapsMarkedName, compactedName]);
-const isMark = (name: string): boolean => markedStartOf(name) >= 0 || gapEndOf(name) >= 0 || MARK_NAMES.has(name);
+const isMark = (name: string): boolean =>
+  markedStartOf(name) >= 0 || gapEndOf(name) >= 0 || MARK_NAMES.has(name) || parseIndexMark(name) !== null;
 
 /**
  * Cleans up a directory after a crash: completes or undoes the replacement of segments, and deletes files marked as

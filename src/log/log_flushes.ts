@@ -66,11 +66,12 @@ export class LogFlushes {
     const { active, producers, flusher } = log;
     const error =
       log.indexAborts() ??
+      log.updateIndexMarks() ??
       log.trimFile() ??
       log.index.finish(active.largestTimestamp, active.offsetOfLargest - active.baseOffset) ??
       log.file.sync() ??
       producers.takeSnapshot(log.logEndOffset) ??
-      flusher.syncCompanionsNow(active.baseOffset, producers.filesToSync(active.baseOffset, log.logEndOffset)) ??
+      flusher.syncCompanionsNow(active.baseOffset, producers.filesToSync(active, log.logEndOffset)) ??
       log.epochFile.writeNow() ??
       flusher.syncNow();
     if (error !== null) return log.fail(LogFailure.ofDisk(error));

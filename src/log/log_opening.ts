@@ -21,6 +21,7 @@ import { createSegmentFiles, markSegmentDeleted, removeEmptySegment, unlinkDelet
 import { SegmentGaps } from './segment_gaps.ts';
 import { baseOffsetOf, segmentFileName, segmentPath } from './segment_names.ts';
 import { resumeClosedSegment, resumeSegment, walkSegment } from './segment_walk.ts';
+import { TransactionIndexMarks } from './transaction_index_marks.ts';
 
 /** What the opening of a log found and did. */
 export interface RecoveryReport {
@@ -36,6 +37,8 @@ export interface RecoveryReport {
   replayedBatches: number;
   /** Gaps between segments that were taken as normal because Apache Kafka has written the log. */
   inheritedGaps: number;
+  /** What was wrong with the first transaction index that had to be rebuilt, or null. */
+  indexDamage: string | null;
   /** The directory with the valid batches that were among the removed bytes, or null if there were none. */
   setAside: string | null;
 }
@@ -46,6 +49,7 @@ export interface OpenedLog {
   readonly activeIndexes: SegmentIndexes;
   readonly leaderEpochs: LeaderEpochs;
   readonly producers: OpenedProducers;
+  readonly indexMarks: TransactionIndexMarks;
   readonly logStartOffset: number;
   readonly recoveryPoint: number;
   readonly report: RecoveryReport;
@@ -81,6 +85,7 @@ export class LogOpening {
     rebuiltIndexes: 0,
     replayedBatches: 0,
     inheritedGaps: 0,
+    indexDamage: null,
     setAside: null,
   };
   readonly #options: LogOpeningOptions;
@@ -136,7 +141,8 @@ export class LogOpening {
     if (endFailure !== null) return endFailure;
     this.report.inheritedGaps = this.#gaps.inherited;
     const logEndOffset = this.#segments.at(-1)!.nextOffset;
-    const producers = this.#openProducers([...names, ...this.#placeholders]);
+    const indexMarks = new TransactionIndexMarks(this.#options.disk, this.#options.directory, allNames);
+    const producers = this.#openProducers([...names, ...this.#placeholders], indexMarks);
     if (producers instanceof LogFailure) return producers;
     const leaderEpochs = openLeaderEpochs(
       this.#options,
@@ -152,6 +158,7 @@ export class LogOpening {
       activeIndexes: this.#indexes,
       leaderEpochs,
       producers,
+      indexMarks,
       logStartOffset,
       // After another crash, a gap that was accepted must be accepted again, until a flush has gone beyond it.
       recoveryPoint: this.#gaps.hasUnproven ? 0 : Math.min(recoveryPoint, logEndOffset),
@@ -188,19 +195,31 @@ export class LogOpening {
     return error === null ? null : LogFailure.ofDisk(error);
   }
 
-  #openProducers(names: readonly string[]): OpenedProducers | LogFailure {
+  #openProducers(names: readonly string[], marks: TransactionIndexMarks): OpenedProducers | LogFailure {
     const { disk, kernels, directory, recoveryPoint } = this.#options;
+    const checksums = marks.read();
     const opening = {
       disk,
       kernels,
       directory,
       names,
       segments: this.#segments,
+      checksums,
       trustedBelow: this.#trustedBelow,
       checkedFrom: Math.max(this.#trustedBelow, recoveryPoint),
     };
     const producers = openProducers(opening, this.#scanner);
-    if (!(producers instanceof LogFailure)) this.report.replayedBatches = producers.replayedBatches;
+    if (producers instanceof LogFailure) return producers;
+    this.report.replayedBatches = producers.replayedBatches;
+    const { indexDamage } = producers;
+    const placeholder = this.#placeholders.find((name) => indexDamage?.startsWith(name));
+    // A placeholder stands for an index that may never have existed, unless it has a mark.
+    if (placeholder === undefined) this.report.indexDamage = indexDamage;
+    else if (checksums.has(baseOffsetOf(placeholder, '.txnindex'))) {
+      this.report.indexDamage = `${placeholder} was missing`;
+    }
+    // A log must open on a full disk too. The next roll or clean stop tries again, and reports its error.
+    marks.update(this.#segments);
     return producers;
   }
 

@@ -1,5 +1,4 @@
-import type { Disk } from '../port/disk.ts';
-import { DiskError } from '../port/disk.ts';
+import type { Disk, DiskError } from '../port/disk.ts';
 import type { Kernels } from '../port/kernels.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import {
@@ -16,21 +15,25 @@ import {
   producerEpochOf,
 } from '../protocol/record_batch.ts';
 import { batchIsLegacy } from './batch_header.ts';
-import { LogFailure } from './log_failure.ts';
 import { AppendedBatch } from './producer_entry.ts';
 import type { ProducerEntry } from './producer_entry.ts';
 import type { OpenedProducers } from './producer_opening.ts';
 import { producerIdAt, type ProducerId } from './producer_id.ts';
 import type { ProducerState } from './producer_state.ts';
 import { writeProducerSnapshot } from './producer_snapshot.ts';
-import { cleanedSuffix, segmentPath } from './segment_names.ts';
+import type { Segment } from './segment.ts';
+import { segmentPath } from './segment_names.ts';
 import { StagedBatches } from './staged_batches.ts';
-import { appendToTransactionIndex, readTransactionIndex, type AbortedTransaction } from './transaction_index.ts';
+import {
+  appendToTransactionIndex,
+  checksumOf,
+  encodeAbortedTransactions,
+  type AbortedTransaction,
+} from './transaction_index.ts';
 import { TransactionMarker } from './transaction_marker.ts';
 
-/** Shared by all logs without such batches. Both always stay empty. */
+/** Shared by all logs without such batches. Always empty. */
 const noneStaged = new StagedBatches();
-const noneAborted = new Map<number, number>();
 /** The largest sequence number. The next one is 0. */
 const SEQUENCE_MAX = 0x7fff_ffff;
 
@@ -66,8 +69,7 @@ export class LogProducers {
   /** The log gets its own instance with the first batch of an idempotent producer. */
   #staged = noneStaged;
   /** Number of entries in the transaction indexes of all segments. */
-  abortedTransactions = 0;
-  #abortedBySegment: Map<number, number>;
+  abortedTransactions: number;
   /** Aborted transactions whose markers are in the active segment, but not in its index yet. Null if there are none. */
   #unindexed: AbortedTransaction[] | null = null;
   #firstUnindexedOffset = Infinity;
@@ -80,8 +82,7 @@ export class LogProducers {
     this.#kernels = kernels;
     this.#directory = directory;
     this.state = opened.state;
-    this.#abortedBySegment = opened.abortedTransactions.size === 0 ? noneAborted : opened.abortedTransactions;
-    for (const entries of opened.abortedTransactions.values()) this.abortedTransactions += entries;
+    this.abortedTransactions = opened.abortedTransactions;
     this.#latestSnapshotOffset = opened.latestSnapshotOffset;
   }
 
@@ -201,14 +202,19 @@ export class LogProducers {
   }
 
   /** Adds the transactions that the index of the active segment lacks. After an error, it can be called again. */
-  indexAborts(segmentBaseOffset: number): DiskError | null {
+  indexAborts(active: Segment): DiskError | null {
     const aborted = this.#unindexed;
     if (aborted === null) return null;
-    const entries = this.#abortedBySegment.get(segmentBaseOffset) ?? 0;
-    const error = appendToTransactionIndex(this.#disk, this.#directory, segmentBaseOffset, entries, aborted);
+    const bytes = encodeAbortedTransactions(aborted);
+    const error = appendToTransactionIndex(
+      this.#disk,
+      this.#directory,
+      active.baseOffset,
+      active.aborted.entries,
+      bytes,
+    );
     if (error !== null) return error;
-    if (this.#abortedBySegment === noneAborted) this.#abortedBySegment = new Map();
-    this.#abortedBySegment.set(segmentBaseOffset, entries + aborted.length);
+    active.aborted = checksumOf(this.#kernels, bytes, active.aborted);
     this.abortedTransactions += aborted.length;
     this.#unindexed = null;
     this.#firstUnindexedOffset = Infinity;
@@ -265,44 +271,18 @@ export class LogProducers {
   }
 
   /** Returns the producer files that must be synced together with a closed segment. */
-  filesToSync(segmentBaseOffset: number, snapshotOffset: number): string[] {
+  filesToSync({ baseOffset, aborted }: Segment, snapshotOffset: number): string[] {
     const paths: string[] = [];
-    if (this.#abortedBySegment.has(segmentBaseOffset)) {
-      paths.push(segmentPath(this.#directory, segmentBaseOffset, '.txnindex'));
-    }
+    if (aborted.entries > 0) paths.push(segmentPath(this.#directory, baseOffset, '.txnindex'));
     const snapshot = segmentPath(this.#directory, snapshotOffset, '.snapshot');
     // An empty log has no snapshot.
     if (snapshotOffset === this.#latestSnapshotOffset && this.#disk.exists(snapshot)) paths.push(snapshot);
     return paths;
   }
 
-  /** Returns the number of aborted transactions in a `.cleaned` segment. */
-  countAborted(baseOffset: number): number | LogFailure {
-    const entries = readTransactionIndex(this.#disk, this.#directory, baseOffset, Infinity, cleanedSuffix);
-    if (entries instanceof DiskError) return LogFailure.ofDisk(entries);
-    return entries?.length ?? new LogFailure('corrupt', this.#directory, `transaction index ${baseOffset} is damaged`);
-  }
-
-  /**
-   * Takes into account that a segment with `abortedCount` aborted transactions has replaced others (`countAborted`).
-   */
-  segmentsReplaced(old: readonly number[], abortedCount: number): void {
-    this.segmentsRemoved(old);
-    if (abortedCount === 0) return;
-    if (this.#abortedBySegment === noneAborted) this.#abortedBySegment = new Map();
-    this.#abortedBySegment.set(old[0]!, abortedCount);
-    this.abortedTransactions += abortedCount;
-  }
-
-  /** Returns whether the segment has markers of aborted transactions. */
-  hasAborted(segmentBaseOffset: number): boolean {
-    return this.#abortedBySegment.has(segmentBaseOffset);
-  }
-
-  segmentsRemoved(baseOffsets: readonly number[]): void {
-    for (const baseOffset of baseOffsets) {
-      this.abortedTransactions -= this.#abortedBySegment.get(baseOffset) ?? 0;
-      this.#abortedBySegment.delete(baseOffset);
-    }
+  /** Takes into account that segments were removed from the log, or that `replacement` has taken their place. */
+  segmentsRemoved(segments: readonly Segment[], replacement?: Segment): void {
+    for (const { aborted } of segments) this.abortedTransactions -= aborted.entries;
+    this.abortedTransactions += replacement?.aborted.entries ?? 0;
   }
 }

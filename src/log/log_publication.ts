@@ -1,3 +1,5 @@
+import type { IndexChecksum } from './transaction_index.ts';
+
 /** What other threads must know about a segment to open and read its file. */
 export interface PublishedSegment {
   readonly baseOffset: number;
@@ -7,6 +9,7 @@ export interface PublishedSegment {
   readonly bytes: number;
   /** -1 if no batch has a timestamp. */
   readonly largestTimestamp: number;
+  readonly aborted: IndexChecksum;
 }
 
 /**
@@ -35,8 +38,11 @@ export interface LogPublication {
    * `offset` or later. Infinity ends the limit.
    */
   limitLogStart(offset: number): void;
-  /** Sets the number of aborted transactions in the log. Takes effect with the next publication. */
-  setAbortedTransactions(count: number): void;
+  /**
+   * Sets the number of aborted transactions in the log, and the checksum of those in the active segment. Takes effect with
+   * the next publication.
+   */
+  setAbortedTransactions(count: number, active: IndexChecksum): void;
   /**
    * Publishes the list of segments, oldest first, together with the size of the active one, which is the last. Returns
    * false if shared memory has no space for the list; readers then keep the old one.

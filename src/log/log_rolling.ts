@@ -18,6 +18,7 @@ export function rollTo(log: LogState, baseOffset: number): LogFailure | null {
   assert(baseOffset > old.baseOffset, 'a new segment begins above the last one');
   const error =
     log.indexAborts() ??
+    log.updateIndexMarks() ??
     (baseOffset > old.nextOffset ? markGap(disk, directory, old.nextOffset, baseOffset) : null) ??
     log.trimFile() ??
     log.index.finish(old.largestTimestamp, old.offsetOfLargest - old.baseOffset) ??
@@ -39,7 +40,7 @@ export function rollTo(log: LogState, baseOffset: number): LogFailure | null {
   log.savepoints.clear();
   log.logEndOffset = baseOffset;
   log.index.begin(baseOffset, new SegmentIndexes());
-  const companions = log.producers.filesToSync(old.baseOffset, baseOffset);
+  const companions = log.producers.filesToSync(old, baseOffset);
   flusher.segmentClosed(old.baseOffset, old.nextOffset, companions, log.file);
   log.file = file;
   log.start.segmentClosed();

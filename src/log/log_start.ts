@@ -33,6 +33,8 @@ interface LogParts {
   fail(failure: LogFailure): LogFailure;
   syncFailed(error: DiskError): LogFailure;
   refused(): LogFailure;
+  setAbortedTransactions(): void;
+  updateIndexMarks(): DiskError | null;
 }
 
 /** One call of `raise`. */
@@ -188,10 +190,12 @@ export class LogStart {
     while (count + 1 < all.length && all[count + 1]!.baseOffset <= start) count++;
     if (count === 0 && start === log.logStartOffset) return;
     log.logStartOffset = start;
-    log.producers.segmentsRemoved(all.slice(0, count).map(({ baseOffset }) => baseOffset));
-    log.options.publication.setAbortedTransactions(log.producers.abortedTransactions);
+    log.producers.segmentsRemoved(all.slice(0, count));
+    log.setAbortedTransactions();
     const baseOffsets = log.segments.dropOldest(count, start).map(({ baseOffset }) => baseOffset);
     log.flusher.removed(baseOffsets);
+    // A mark that stays does no harm without its segment.
+    if (count > 0) log.updateIndexMarks();
     log.removals.renameLater(baseOffsets, log.config.fileDeleteDelayMs);
     if (log.leaderEpochs.truncateFromStart(start)) log.epochFile.write();
   }

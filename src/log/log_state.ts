@@ -19,6 +19,7 @@ import { ProducerSavepoints } from './producer_savepoints.ts';
 import type { Segment } from './segment.ts';
 import { segmentPath } from './segment_names.ts';
 import { SegmentRemovals } from './segment_removals.ts';
+import type { TransactionIndexMarks } from './transaction_index_marks.ts';
 
 export interface PartitionLogOptions extends LogOpeningOptions {
   readonly entropy: Entropy;
@@ -30,6 +31,8 @@ export interface PartitionLogOptions extends LogOpeningOptions {
   readonly undoesInBackground?: boolean;
   /** Whether the file of a busy log grows in larger steps than its batches (see `file_growth.ts`). */
   readonly growsInSteps?: boolean;
+  /** Called when the opening or a truncation has rebuilt a damaged transaction index, with what was wrong. */
+  readonly indexRebuilt?: (damage: string) => void;
 }
 
 /** A change of the segments that takes several events. */
@@ -42,6 +45,7 @@ interface RunningChange {
 
 /** See `SegmentReplacement`. */
 interface RunningReplacement extends RunningChange {
+  readonly segments: readonly Segment[];
   settle(): LogFailure | null;
 }
 
@@ -89,6 +93,7 @@ export class LogState implements FlushSource {
 
   /** Reason why the log failed for good, or null while it works. */
   failure: LogFailure | null = null;
+  readonly #indexMarks: TransactionIndexMarks;
   #recoveryPoint: number;
   /** The published recovery point is not above this offset, because the log is about to be cut there. */
   #pointMax = Infinity;
@@ -101,6 +106,7 @@ export class LogState implements FlushSource {
     this.directory = directory;
     this.leaderEpochs = opened.leaderEpochs;
     this.producers = new LogProducers(disk, kernels, directory, opened.producers);
+    this.#indexMarks = opened.indexMarks;
     this.config = options.config;
     this.segments = new LogSegments(opened.segments, directory, publication, clock, entropy);
     this.active = opened.segments.at(-1)!;
@@ -117,10 +123,11 @@ export class LogState implements FlushSource {
     this.flusher = new LogFlusher(disk, directory, this);
     // After a crash, the name of the log's directory may not be synced.
     this.flusher.namesChanged(opened.isNew || !options.cleanShutdown);
-    for (const { baseOffset, nextOffset } of opened.segments.slice(0, -1)) {
+    for (const segment of opened.segments.slice(0, -1)) {
+      const { baseOffset, nextOffset } = segment;
       // A segment that ends exactly at the recovery point may have been cut there by a truncation that was not synced.
       if (nextOffset < this.recoveryPoint) continue;
-      this.flusher.foundUnsynced(baseOffset, nextOffset, this.producers.filesToSync(baseOffset, nextOffset));
+      this.flusher.foundUnsynced(baseOffset, nextOffset, this.producers.filesToSync(segment, nextOffset));
     }
     this.removals = new SegmentRemovals(disk, clock, directory);
     this.start = new LogStart(this, opened.markedStart);
@@ -195,7 +202,7 @@ export class LogState implements FlushSource {
    * exist.
    */
   publish(): LogFailure | null {
-    this.options.publication.setAbortedTransactions(this.producers.abortedTransactions);
+    this.setAbortedTransactions();
     const failure = this.segments.publish();
     return failure === null ? null : this.fail(failure);
   }
@@ -207,10 +214,20 @@ export class LogState implements FlushSource {
   indexAborts(): DiskError | null {
     const { producers } = this;
     if (!producers.hasUnindexedAborts) return null;
-    const error = producers.indexAborts(this.active.baseOffset);
-    if (error === null) this.options.publication.setAbortedTransactions(producers.abortedTransactions);
+    const error = producers.indexAborts(this.active);
+    if (error === null) this.setAbortedTransactions();
     else if (!error.isTransient) this.fail(LogFailure.ofDisk(error));
     return error;
+  }
+
+  /** Tells readers, with the next publication, what the transaction indexes contain. */
+  setAbortedTransactions(): void {
+    this.options.publication.setAbortedTransactions(this.producers.abortedTransactions, this.active.aborted);
+  }
+
+  /** Gives the segments the marks of their transaction indexes. A mark that is outdated costs at most a rebuild. */
+  updateIndexMarks(): DiskError | null {
+    return this.#indexMarks.update([...this.segments.all, ...(this.replacement?.segments ?? [])]);
   }
 
   remove(segments: readonly Segment[]): DiskError | null {

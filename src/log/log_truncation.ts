@@ -113,8 +113,9 @@ export class LogTruncation {
     const interval = config.indexIntervalBytes;
     const cut = cutSegment(disk, scanner, directory, log.file, old, this.#offset, segment, interval);
     if (cut instanceof LogFailure) return cut;
-    const error = cutTransactionIndex(disk, directory, segment.baseOffset, segment.nextOffset);
-    if (error !== null) return error;
+    const aborted = cutTransactionIndex(options, directory, segment.baseOffset, segment.nextOffset, old.aborted);
+    if (aborted instanceof DiskError) return aborted;
+    segment.aborted = aborted;
     this.#endsWith(segment, cut.indexes);
     this.#perform(() => this.#reopenProducers());
     return null;
@@ -169,6 +170,8 @@ export class LogTruncation {
     const producers = reopenProducers(log, this.#isFull);
     if (producers instanceof LogFailure) return producers;
     log.producers = new LogProducers(disk, kernels, log.directory, producers);
+    if (producers.indexDamage !== null) log.options.indexRebuilt?.(producers.indexDamage);
+    log.updateIndexMarks();
     if (this.#isFull) this.#syncNames(() => this.#lowerMark());
     else this.#syncs.file(log.file, (error) => this.#synced(error, () => this.#cutSynced()));
     return null;
@@ -249,8 +252,9 @@ function reopenProducers(log: LogState, isFull: boolean): OpenedProducers | LogF
   // Savepoints lie above the base offset of their segment, so none is left of a segment that was removed.
   const savepoint = log.savepoints.keepUpTo(isFull ? -1 : log.logEndOffset);
   const trustedBelow = isFull ? -1 : Infinity;
+  const checksums = new Map(segments.map(({ baseOffset, aborted }) => [baseOffset, [aborted]]));
   return openProducers(
-    { disk, kernels, directory, names, segments, trustedBelow, savepoint },
+    { disk, kernels, directory, names, segments, checksums, trustedBelow, savepoint },
     new BatchScanner(kernels),
   );
 }

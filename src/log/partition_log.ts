@@ -55,7 +55,8 @@ export class PartitionLog {
     if (file instanceof DiskError) return LogFailure.ofDisk(file);
     const state = new LogState(options, opened, file);
     state.index.begin(active.baseOffset, opened.activeIndexes);
-    options.publication.setAbortedTransactions(state.producers.abortedTransactions);
+    state.setAbortedTransactions();
+    if (opened.report.indexDamage !== null) options.indexRebuilt?.(opened.report.indexDamage);
     const failure = state.segments.publish();
     if (failure === null) return new PartitionLog(state, opened.report);
     file.close();

@@ -16,8 +16,19 @@ import {
 import type { Segment } from './segment.ts';
 
 import { baseOffsetOf, segmentFileName, segmentPath } from './segment_names.ts';
-import { readTransactionIndex, replaceTransactionIndex } from './transaction_index.ts';
-import type { AbortedTransaction } from './transaction_index.ts';
+import {
+  areSameChecksums,
+  checksumOf,
+  encodeAbortedTransactions,
+  noneAborted,
+  parseAbortedTransactions,
+  readIndexBytes,
+  replaceTransactionIndex,
+} from './transaction_index.ts';
+import type { AbortedTransaction, IndexChecksum } from './transaction_index.ts';
+
+/** The warning for a log with `OpenedProducers.indexDamage`. */
+export const INDEX_REBUILT = 'rebuilt the index of aborted transactions from the log';
 
 export interface ProducerOpeningOptions {
   readonly disk: Disk;
@@ -25,8 +36,10 @@ export interface ProducerOpeningOptions {
   readonly directory: string;
   /** Names of the files in `directory`. */
   readonly names: readonly string[];
-  /** All segments of the opened log. */
+  /** All segments of the opened log. They get the checksums of their transaction indexes. */
   readonly segments: readonly Segment[];
+  /** By base offset: the checksums of which a transaction index must have one. Other indexes are taken as they are. */
+  readonly checksums?: ReadonlyMap<number, readonly IndexChecksum[]>;
   /**
    * From this offset on, snapshots and transaction indexes are not trusted: after a crash, they may describe batches
    * that are no longer in the log. Infinity after a clean stop.
@@ -45,10 +58,10 @@ export interface OpenedProducers {
   readonly state: ProducerState;
   /** The base offset of the first segment if there is no snapshot. */
   readonly latestSnapshotOffset: number;
-  /**
-   * Number of entries in the transaction index of each segment, by base offset. Segments without entries are left out.
-   */
-  readonly abortedTransactions: Map<number, number>;
+  /** Number of entries in the transaction indexes of all segments. */
+  readonly abortedTransactions: number;
+  /** What was wrong with the first transaction index that had to be rebuilt, or null. */
+  readonly indexDamage: string | null;
   /** Number of batches whose headers were read. 0 if there was a snapshot at the log end. */
   readonly replayedBatches: number;
 }
@@ -76,7 +89,7 @@ export function openProducers(options: ProducerOpeningOptions, scanner: BatchSca
 export class ProducerOpening implements OpenedProducers {
   readonly state: ProducerState;
   latestSnapshotOffset: number;
-  readonly abortedTransactions = new Map<number, number>();
+  indexDamage: string | null = null;
   replayedBatches = 0;
   readonly #options: ProducerOpeningOptions;
   readonly #scanner: BatchScanner;
@@ -101,8 +114,12 @@ export class ProducerOpening implements OpenedProducers {
     this.state = new ProducerState(this.latestSnapshotOffset);
   }
 
+  get abortedTransactions(): number {
+    return this.#options.segments.reduce((sum, { aborted }) => sum + aborted.entries, 0);
+  }
+
   run(): DiskError | LogFailure | null {
-    return this.#countTransactions() ?? this.#load() ?? this.#replay() ?? this.#checkLastSnapshot();
+    return this.#checkIndexes() ?? this.#load() ?? this.#replay() ?? this.#checkLastSnapshot();
   }
 
   /**
@@ -115,27 +132,29 @@ export class ProducerOpening implements OpenedProducers {
     return isInLog && offset <= this.#trustedBelow;
   }
 
-  /**
-   * Counts the entries of the transaction indexes. If one is damaged, this index and all later ones will be rebuilt.
-   * An empty one counts as damaged, because the file is only created for an entry.
-   */
-  #countTransactions(): DiskError | null {
-    const { disk, directory, names, segments } = this.#options;
-    for (const name of names) {
-      const base = baseOffsetOf(name, '.txnindex');
-      if (base < 0) continue;
-      const segment = segments.find(({ baseOffset }) => baseOffset === base);
-      if (segment === undefined) {
-        // Remove the index of a segment that no longer exists. A new segment may begin at the same offset.
-        const error = replaceTransactionIndex(disk, directory, base, []);
-        if (error !== null) return error;
-        continue;
+  /** Checks the transaction indexes. If one is damaged, this index and all later ones will be rebuilt. */
+  #checkIndexes(): DiskError | null {
+    const { disk, kernels, directory, names, segments, checksums } = this.#options;
+    const indexed = new Set(names.map((name) => baseOffsetOf(name, '.txnindex')).filter((base) => base >= 0));
+    for (const segment of segments) {
+      const { baseOffset } = segment;
+      const exists = indexed.delete(baseOffset);
+      const expected = checksums?.get(baseOffset);
+      if (baseOffset >= this.#trustedBelow || (!exists && expected === undefined)) continue;
+      const bytes = exists ? readIndexBytes(disk, directory, baseOffset) : NO_BYTES;
+      if (bytes instanceof DiskError) return bytes;
+      const found = checksumOf(kernels, bytes);
+      const damage = exists ? damageOf(bytes, segment, found, expected) : missingOf(expected!);
+      if (damage === null) segment.aborted = found;
+      else {
+        this.indexDamage = `${segmentFileName(baseOffset, '.txnindex')} ${damage}`;
+        this.#trustedBelow = baseOffset;
       }
-      if (base >= this.#trustedBelow) continue;
-      const entries = readTransactionIndex(disk, directory, base, segment.nextOffset);
-      if (entries instanceof DiskError) return entries;
-      if (entries === null || entries.length === 0) this.#trustedBelow = base;
-      else this.abortedTransactions.set(base, entries.length);
+    }
+    // Remove the indexes of segments that no longer exist. A new segment may begin at the same offset.
+    for (const baseOffset of indexed) {
+      const error = replaceTransactionIndex(disk, directory, baseOffset, NO_BYTES);
+      if (error !== null) return error;
     }
     return null;
   }
@@ -203,7 +222,7 @@ export class ProducerOpening implements OpenedProducers {
   }
 
   #replay(): DiskError | LogFailure | null {
-    const { disk, directory, names, segments, replayedProducersMax = REPLAYED_PRODUCERS_MAX } = this.#options;
+    const { disk, kernels, directory, names, segments, replayedProducersMax = REPLAYED_PRODUCERS_MAX } = this.#options;
     this.#restoreSavepoint();
     this.#replayedFrom = this.state.endOffset;
     this.#countMax = this.state.size + replayedProducersMax;
@@ -223,11 +242,12 @@ export class ProducerOpening implements OpenedProducers {
       const error = this.#replaySegment(segment, aborted);
       if (error !== null) return error;
       if (segment.baseOffset < this.#trustedBelow) continue;
-      if (aborted.length === 0 && !names.includes(segmentFileName(segment.baseOffset, '.txnindex'))) continue;
-      const indexError = replaceTransactionIndex(disk, directory, segment.baseOffset, aborted);
+      const bytes = aborted.length === 0 ? NO_BYTES : encodeAbortedTransactions(aborted);
+      const exists = names.includes(segmentFileName(segment.baseOffset, '.txnindex'));
+      const indexError =
+        exists || bytes.length > 0 ? replaceTransactionIndex(disk, directory, segment.baseOffset, bytes) : null;
       if (indexError !== null) return indexError;
-      if (aborted.length > 0) this.abortedTransactions.set(segment.baseOffset, aborted.length);
-      else this.abortedTransactions.delete(segment.baseOffset);
+      segment.aborted = checksumOf(kernels, bytes);
     }
     return null;
   }
@@ -272,7 +292,7 @@ export class ProducerOpening implements OpenedProducers {
 
   /** Whether the indexes or the loaded producers show that the log has had transactions. */
   #knowsTransactions(): boolean {
-    if (this.#options.names.some((name) => name.endsWith('.txnindex'))) return true;
+    if (this.indexDamage !== null || this.#options.names.some((name) => name.endsWith('.txnindex'))) return true;
     for (const entry of this.state.entries()) if (entry.isInTransaction || entry.coordinatorEpoch >= 0) return true;
     return false;
   }
@@ -322,6 +342,26 @@ export class ProducerOpening implements OpenedProducers {
     this.#countMax = Math.max(this.#countMax, 1.5 * this.state.size);
   }
 }
+
+/** Says what is wrong with an index, or returns null. An empty one is damaged: the file is only created for an entry. */
+function damageOf(
+  bytes: Uint8Array,
+  { baseOffset, nextOffset }: Segment,
+  found: IndexChecksum,
+  expected: readonly IndexChecksum[] = [found],
+): string | null {
+  if (bytes.length === 0) return 'was empty';
+  if (parseAbortedTransactions(bytes, baseOffset, nextOffset) === null) return 'was malformed';
+  if (expected.some((each) => areSameChecksums(each, found))) return null;
+  const { entries } = expected[0]!;
+  return entries === found.entries ? 'had a wrong checksum' : `had ${found.entries} instead of ${entries} entries`;
+}
+
+function missingOf(expected: readonly IndexChecksum[]): string | null {
+  return expected.some((each) => areSameChecksums(each, noneAborted)) ? null : 'was missing';
+}
+
+const NO_BYTES = new Uint8Array(0);
 
 /**
  * Number of producers that a replay adds to those of its snapshot. One segment can have batches of more producers than a

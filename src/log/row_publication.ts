@@ -3,6 +3,7 @@ import type { RowWriter } from '../shared-memory/row_writer.ts';
 import { SegmentEntry } from '../shared-memory/segment_lists.ts';
 import type { SegmentListWriter } from '../shared-memory/segment_lists.ts';
 import type { LogPublication, PublishedSegment } from './log_publication.ts';
+import type { IndexChecksum } from './transaction_index.ts';
 
 /** Publishes a log in its row of the partition table. The caller owns the row, and nobody else writes it. */
 export class RowPublication implements LogPublication {
@@ -36,16 +37,25 @@ export class RowPublication implements LogPublication {
     this.#recoveryPoints.setLogStartMax(this.#slot, offset);
   }
 
-  setAbortedTransactions(count: number): void {
+  setAbortedTransactions(count: number, active: IndexChecksum): void {
     if (this.#row.abortedTransactions !== count) this.#row.abortedTransactions = count;
+    this.#setActiveAborted(active);
+  }
+
+  #setActiveAborted({ entries, crc }: IndexChecksum): void {
+    if (this.#row.activeAborted !== entries) this.#row.activeAborted = entries;
+    if (this.#row.activeAbortedCrc !== crc) this.#row.activeAbortedCrc = crc;
   }
 
   publishSegments(segments: readonly PublishedSegment[]): boolean {
     const active = segments[segments.length - 1]!;
     const bytesBefore = this.#row.activeSegmentBytes;
+    const abortedBefore = { entries: this.#row.activeAborted, crc: this.#row.activeAbortedCrc };
     this.#row.activeSegmentBytes = active.bytes;
+    this.#setActiveAborted(active.aborted);
     if (this.#list.replaceAll(segments.map(entryOf))) return true;
     this.#row.activeSegmentBytes = bytesBefore;
+    this.#setActiveAborted(abortedBefore);
     return false;
   }
 
@@ -72,5 +82,6 @@ function entryOf(segment: PublishedSegment): SegmentEntry {
   entry.generation = segment.generation;
   entry.bytes = segment.bytes;
   entry.largestTimestamp = segment.largestTimestamp;
+  entry.abortedCrc = segment.aborted.crc;
   return entry;
 }

@@ -1,4 +1,5 @@
 import type { PublishedSegment } from './log_publication.ts';
+import { noneAborted } from './transaction_index.ts';
 
 /** One segment as its owner sees it: the committed part of its file. */
 export class Segment implements PublishedSegment {
@@ -18,6 +19,8 @@ export class Segment implements PublishedSegment {
   bytesSinceIndexEntry = 0;
   /** This much is subtracted from `segment.ms`. */
   jitterMs = 0;
+  /** What the owner has written to the transaction index, or has found there when it opened the log. */
+  aborted = noneAborted;
 
   constructor(baseOffset: number, generation: number, createdMs: number) {
     this.baseOffset = baseOffset;

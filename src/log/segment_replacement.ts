@@ -1,5 +1,5 @@
 import { BatchScanner } from './batch_scanner.ts';
-import type { DiskError } from '../port/disk.ts';
+import { DiskError } from '../port/disk.ts';
 import { markCompacted } from './gap_marks.ts';
 import { LogFailure } from './log_failure.ts';
 import type { LogState } from './log_state.ts';
@@ -16,6 +16,7 @@ import {
 } from './segment_swap.ts';
 import { loadCleanedSegment } from './segment_walk.ts';
 import { StepSyncs } from './step_syncs.ts';
+import { checksumOf, damagedIndex, parseAbortedTransactions, readIndexBytes } from './transaction_index.ts';
 
 type ReplaceDone = (failure: LogFailure | null) => void;
 
@@ -38,7 +39,6 @@ export class SegmentReplacement {
   readonly #done: ReplaceDone;
   readonly #replacement: Segment;
   readonly #syncs: StepSyncs;
-  #abortedCount = 0;
   /** True from step 2 on. */
   #isSwitched = false;
 
@@ -50,8 +50,13 @@ export class SegmentReplacement {
     this.#syncs = new StepSyncs(log.options.disk, log.options.clock, log.directory);
   }
 
+  /** The new segment, as long as it is not in the log. It needs its mark, because a start may complete the replacement. */
+  get segments(): readonly Segment[] {
+    return this.#isSwitched ? [] : [this.#replacement];
+  }
+
   begin(): void {
-    const { segments, directory, producers, options, config } = this.#log;
+    const { segments, directory, options, config } = this.#log;
     const baseOffset = this.#old[0]!;
     const first = segments.indexOfRun(this.#old);
     if (first < 0) return this.#end(this.#outdated());
@@ -59,10 +64,14 @@ export class SegmentReplacement {
     const scanner = new BatchScanner(options.kernels);
     const loadFailure = loadCleanedSegment(options.disk, scanner, directory, this.#replacement, next, config);
     if (loadFailure !== null) return this.#end(loadFailure);
-    const abortedCount = producers.countAborted(baseOffset);
-    if (abortedCount instanceof LogFailure) return this.#end(abortedCount);
-    this.#abortedCount = abortedCount;
+    const index = readIndexBytes(options.disk, directory, baseOffset, cleanedSuffix);
+    if (index instanceof DiskError) return this.#end(LogFailure.ofDisk(index));
+    if (parseAbortedTransactions(index, baseOffset, Infinity) === null) {
+      return this.#end(damagedIndex(directory, baseOffset));
+    }
+    this.#replacement.aborted = checksumOf(options.kernels, index);
     const error =
+      this.#log.updateIndexMarks() ??
       (this.#replacement.nextOffset < next ? markCompacted(options.disk, directory) : null) ??
       renameSegment(options.disk, directory, baseOffset, cleanedSuffix, swapSuffix);
     if (error !== null) return this.#failed(error);
@@ -110,8 +119,8 @@ export class SegmentReplacement {
     // Without links, the new segment can get its name only after a sync, and readers must wait for that.
     const error = isLinked ? null : finishSwaps(disk, directory, [baseOffset]);
     if (error !== null) return this.#failed(error);
-    producers.segmentsReplaced(this.#old, this.#abortedCount);
-    segments.all.splice(first, this.#old.length, this.#replacement);
+    producers.segmentsRemoved(segments.all.splice(first, this.#old.length, this.#replacement), this.#replacement);
+    log.updateIndexMarks();
     const failure = log.publish();
     if (failure !== null || !isLinked) return this.#end(failure);
     this.#syncThen(() => this.#removeSwap());
@@ -148,6 +157,7 @@ export class SegmentReplacement {
   #end(failure: LogFailure | null): void {
     const log = this.#log;
     log.replacement = null;
+    if (!this.#isSwitched && log.failure === null) log.updateIndexMarks();
     if (this.#isSwitched && log.failure === null) log.removals.unlinkLater(this.#old, log.config.fileDeleteDelayMs);
     if (this.#syncs.isSettling) log.options.clock.defer(() => this.#done(failure));
     else this.#done(failure);

@@ -1,9 +1,11 @@
 import { viewOf } from '../base/bytes.ts';
 import type { Disk } from '../port/disk.ts';
 import { DiskError } from '../port/disk.ts';
+import type { Kernels } from '../port/kernels.ts';
 import { int64At } from '../protocol/record_batch.ts';
 import { readWholeFile, replaceFile, writeFully } from './atomic_file.ts';
 import { writeInt64 } from './batch_header.ts';
+import { LogFailure } from './log_failure.ts';
 import { producerIdAt } from './producer_id.ts';
 import type { ProducerId } from './producer_id.ts';
 import { segmentPath } from './segment_names.ts';
@@ -26,6 +28,33 @@ export interface AbortedTransaction {
   readonly lastOffset: number;
   /** Last stable offset after the marker was written. Later entries concern only records at or above it. */
   readonly lastStableOffset: number;
+}
+
+/** What an index must contain. The file has no checksum of its own, see `transaction_index_marks.ts`. */
+export interface IndexChecksum {
+  readonly entries: number;
+  /** CRC-32C of these entries. */
+  readonly crc: number;
+}
+
+/** The checksum of a segment without aborted transactions. */
+export const noneAborted: IndexChecksum = { entries: 0, crc: 0 };
+
+/** Returns the checksum of an index with these bytes, which follow the entries of `before`. */
+export function checksumOf(kernels: Kernels, bytes: Uint8Array, before = noneAborted): IndexChecksum {
+  if (bytes.length === 0) return before;
+  const entries = before.entries + bytes.length / abortedTransactionBytes;
+  return { entries, crc: kernels.crc32c(bytes, 0, bytes.length, before.crc) };
+}
+
+export function areSameChecksums(one: IndexChecksum, other: IndexChecksum): boolean {
+  return one.entries === other.entries && one.crc === other.crc;
+}
+
+/** Returns the failure of whoever finds that the index of an open log is not what the owner has written. */
+export function damagedIndex(directory: string, baseOffset: number): LogFailure {
+  const detail = 'the index of aborted transactions is missing or damaged; restart the node to have it rebuilt';
+  return new LogFailure('corrupt', segmentPath(directory, baseOffset, '.txnindex'), detail);
 }
 
 export function encodeAbortedTransactions(transactions: readonly AbortedTransaction[]): Uint8Array {
@@ -68,55 +97,61 @@ export function parseAbortedTransactions(
   return transactions;
 }
 
-/**
- * Returns null if the index is damaged. A missing file means that there are no aborted transactions. `mark` is at the
- * end of the name of a file that does not belong to the log yet.
- */
+/** Returns null if the index is damaged. A missing file means that there are no aborted transactions. */
 export function readTransactionIndex(
   disk: Disk,
   directory: string,
   baseOffset: number,
   endOffset: number,
-  mark = '',
 ): AbortedTransaction[] | DiskError | null {
-  const bytes = readWholeFile(disk, segmentPath(directory, baseOffset, '.txnindex') + mark);
-  if (bytes instanceof DiskError) return bytes.code === 'ENOENT' ? [] : bytes;
-  return parseAbortedTransactions(bytes, baseOffset, endOffset);
+  const bytes = readIndexBytes(disk, directory, baseOffset);
+  return bytes instanceof DiskError ? bytes : parseAbortedTransactions(bytes, baseOffset, endOffset);
 }
 
-/** Replaces the whole index, or removes the file if there are no transactions. */
+/** Returns no bytes if the file is missing. `suffix` ends the name of a file that does not belong to the log yet. */
+export function readIndexBytes(disk: Disk, directory: string, baseOffset: number, suffix = ''): Uint8Array | DiskError {
+  const bytes = readWholeFile(disk, segmentPath(directory, baseOffset, '.txnindex') + suffix);
+  return bytes instanceof DiskError && bytes.code === 'ENOENT' ? new Uint8Array(0) : bytes;
+}
+
+/** Replaces the whole index, or removes the file if there are no entries. */
 export function replaceTransactionIndex(
   disk: Disk,
   directory: string,
   baseOffset: number,
-  transactions: readonly AbortedTransaction[],
+  bytes: Uint8Array,
 ): DiskError | null {
   const path = segmentPath(directory, baseOffset, '.txnindex');
-  if (transactions.length > 0) return replaceFile(disk, path, encodeAbortedTransactions(transactions));
+  if (bytes.length > 0) return replaceFile(disk, path, bytes);
   const error = disk.unlink(path);
   return error === null || error.code === 'ENOENT' ? null : error;
 }
 
 /**
- * Removes the transactions whose markers are at or above `endOffset`, because the segment was cut there. Does not sync:
- * until the segment is synced, a start rebuilds the index. It also rebuilds a damaged one, which stays as it is.
+ * Removes the transactions whose markers are at or above `endOffset`, because the segment was cut there, and returns the
+ * new checksum. Does not sync: until the segment is synced, a start rebuilds the index. An index that does not fit
+ * `checksum` stays as it is, and so does the checksum. `openProducers` then rebuilds it.
  */
 export function cutTransactionIndex(
-  disk: Disk,
+  { disk, kernels }: { readonly disk: Disk; readonly kernels: Kernels },
   directory: string,
   baseOffset: number,
   endOffset: number,
-): DiskError | null {
-  const transactions = readTransactionIndex(disk, directory, baseOffset, Infinity);
-  if (transactions === null || transactions instanceof DiskError) return transactions;
-  const kept = transactions.filter(({ lastOffset }) => lastOffset < endOffset).length;
-  if (kept === transactions.length) return null;
-  if (kept === 0) return replaceTransactionIndex(disk, directory, baseOffset, []);
+  checksum: IndexChecksum,
+): IndexChecksum | DiskError {
+  const bytes = readIndexBytes(disk, directory, baseOffset);
+  if (bytes instanceof DiskError) return bytes;
+  const transactions = parseAbortedTransactions(bytes, baseOffset, Infinity);
+  if (transactions === null || !areSameChecksums(checksumOf(kernels, bytes), checksum)) return checksum;
+  const entries = transactions.filter(({ lastOffset }) => lastOffset < endOffset).length;
+  if (entries === transactions.length) return checksum;
+  const kept = bytes.subarray(0, entries * abortedTransactionBytes);
+  if (entries === 0) return replaceTransactionIndex(disk, directory, baseOffset, kept) ?? noneAborted;
   const file = disk.open(segmentPath(directory, baseOffset, '.txnindex'), 'write');
   if (file instanceof DiskError) return file;
-  const error = file.truncate(kept * abortedTransactionBytes);
+  const error = file.truncate(kept.length);
   file.close();
-  return error;
+  return error ?? checksumOf(kernels, kept);
 }
 
 /** Appends to an index that has `entries` entries. Overwrites what a failed attempt has left behind them. */
@@ -125,11 +160,11 @@ export function appendToTransactionIndex(
   directory: string,
   baseOffset: number,
   entries: number,
-  transactions: readonly AbortedTransaction[],
+  bytes: Uint8Array,
 ): DiskError | null {
   const file = disk.open(segmentPath(directory, baseOffset, '.txnindex'), 'write');
   if (file instanceof DiskError) return file;
-  const error = writeFully(file, encodeAbortedTransactions(transactions), entries * abortedTransactionBytes);
+  const error = writeFully(file, bytes, entries * abortedTransactionBytes);
   file.close();
   return error;
 }

@@ -1,8 +1,14 @@
 import type { Disk, File } from '../port/disk.ts';
 import { DiskError } from '../port/disk.ts';
+import type { Kernels } from '../port/kernels.ts';
 import { LogFailure } from './log_failure.ts';
 import { segmentPath } from './segment_names.ts';
-import { abortedTransactionBytes, parseAbortedTransactions, type AbortedTransaction } from './transaction_index.ts';
+import {
+  abortedTransactionBytes,
+  damagedIndex,
+  parseAbortedTransactions,
+  type AbortedTransaction,
+} from './transaction_index.ts';
 
 /** Neighbouring entries of an index. The three offsets stay in memory, so that a search can skip the page. */
 interface Page {
@@ -30,26 +36,30 @@ export class LoadedPages {
 }
 
 /**
- * Searches the transaction index of one segment, and reads only the pages that a search needs. Blocks while it does.
+ * Searches the transaction index of one segment, and decodes only the pages that a search needs. Blocks while it does.
+ * Each entry is read once to compare the index with the owner's checksum, and a page is checked whenever it is read.
  * Valid as long as the index only grows, so until the partition's `readEpoch` changes. Keeps no file open.
  */
 export class TransactionIndexPages {
   /** True if the last search has asked the disk. */
   hasUsedDisk = false;
   readonly #disk: Disk;
+  readonly #kernels: Kernels;
   readonly #loaded: LoadedPages;
   readonly #directory: string;
   readonly #baseOffset: number;
   readonly #pages = new Map<number, Page>();
+  /** Number of entries that were compared with the owner's checksum. */
   #entries = 0;
-  /** Number of aborted transactions of the whole log when `#entries` was found. */
-  #countedAt = -1;
+  /** By page: CRC of these entries, from the beginning of the file to the end of the page. */
+  readonly #crcs: number[] = [];
   /** True if the segment was closed at that time. */
   #isFinal = false;
   #file: File | null = null;
 
-  constructor(disk: Disk, loaded: LoadedPages, directory: string, baseOffset: number) {
+  constructor(disk: Disk, kernels: Kernels, loaded: LoadedPages, directory: string, baseOffset: number) {
     this.#disk = disk;
+    this.#kernels = kernels;
     this.#loaded = loaded;
     this.#directory = directory;
     this.#baseOffset = baseOffset;
@@ -58,32 +68,58 @@ export class TransactionIndexPages {
   /**
    * Adds the transactions with records in `[offset, endOffset)` to `out`. Returns true if later segments have none.
    *
-   * @param abortedInLog the number of aborted transactions in the partition's row
+   * @param entries the number of entries that the owner has published, or null for all entries of a closed segment
+   * @param crc the CRC that the owner has published for them
    */
   collect(
     offset: number,
     endOffset: number,
-    abortedInLog: number,
-    isClosed: boolean,
+    entries: number | null,
+    crc: number,
     out: AbortedTransaction[],
   ): boolean | LogFailure {
     this.hasUsedDisk = false;
-    const outcome = this.#count(abortedInLog, isClosed) ?? this.#search(offset, endOffset, out);
+    const outcome =
+      (entries === null ? this.#checkClosed(crc) : this.#checkUpTo(entries, crc)) ??
+      this.#search(offset, endOffset, out);
     this.#file?.close();
     this.#file = null;
     return outcome;
   }
 
-  #count(abortedInLog: number, isClosed: boolean): LogFailure | null {
-    if (this.#isFinal || this.#countedAt === abortedInLog) return null;
+  #checkClosed(crc: number): LogFailure | null {
+    if (this.#isFinal) return null;
     const file = this.#open();
     const bytes = file instanceof DiskError ? (file.code === 'ENOENT' ? 0 : file) : file.size();
     if (bytes instanceof DiskError) return LogFailure.ofDisk(bytes);
-    // The owner may be writing the next entry of the active segment. It concerns records that nobody can see yet.
-    if (isClosed && bytes % abortedTransactionBytes !== 0) return this.#damaged();
-    this.#entries = Math.floor(bytes / abortedTransactionBytes);
-    this.#countedAt = abortedInLog;
-    this.#isFinal = isClosed;
+    if (bytes % abortedTransactionBytes !== 0) return this.#damaged();
+    const failure = this.#checkUpTo(bytes / abortedTransactionBytes, crc);
+    this.#isFinal = failure === null && (this.#crcs.at(-1) ?? 0) === crc;
+    return this.#isFinal ? null : (failure ?? this.#damaged());
+  }
+
+  /** Reads the entries that are new, and accepts them if all together have this CRC. */
+  #checkUpTo(entries: number, crc: number): LogFailure | null {
+    if (entries <= this.#entries) return null;
+    const crcs: number[] = [];
+    let found = this.#crcs.at(-1) ?? 0;
+    for (let from = this.#entries; from < entries;) {
+      const to = Math.min(entries, from - (from % PAGE_ENTRIES) + CHECKED_PAGES * PAGE_ENTRIES);
+      const bytes = this.#readEntries(from, to - from);
+      if (bytes instanceof LogFailure) return bytes;
+      for (let at = 0; from < to;) {
+        const count = Math.min(to - from, PAGE_ENTRIES - (from % PAGE_ENTRIES));
+        const end = at + count * abortedTransactionBytes;
+        found = this.#kernels.crc32c(bytes, at, end, found);
+        crcs.push(found);
+        at = end;
+        from += count;
+      }
+    }
+    if (found !== crc) return this.#damaged();
+    this.#crcs.length = Math.floor(this.#entries / PAGE_ENTRIES);
+    for (const each of crcs) this.#crcs.push(each);
+    this.#entries = entries;
     return null;
   }
 
@@ -121,17 +157,25 @@ export class TransactionIndexPages {
     return page?.entries === this.#entriesOf(number) ? page : this.#read(number);
   }
 
-  #read(number: number): Page | LogFailure {
+  #readEntries(first: number, count: number): Uint8Array | LogFailure {
     const file = this.#open();
-    if (file instanceof DiskError) return LogFailure.ofDisk(file);
-    const entries = this.#entriesOf(number);
-    const bytes = new Uint8Array(entries * abortedTransactionBytes);
+    if (file instanceof DiskError) return file.code === 'ENOENT' ? this.#damaged() : LogFailure.ofDisk(file);
+    const bytes = new Uint8Array(count * abortedTransactionBytes);
     for (let at = 0; at < bytes.length;) {
-      const read = file.read(bytes, at, bytes.length - at, number * PAGE_ENTRIES * abortedTransactionBytes + at);
+      const read = file.read(bytes, at, bytes.length - at, first * abortedTransactionBytes + at);
       if (read instanceof DiskError) return LogFailure.ofDisk(read);
       if (read === 0) return this.#damaged();
       at += read;
     }
+    return bytes;
+  }
+
+  #read(number: number): Page | LogFailure {
+    const entries = this.#entriesOf(number);
+    const bytes = this.#readEntries(number * PAGE_ENTRIES, entries);
+    if (bytes instanceof LogFailure) return bytes;
+    const crc = this.#kernels.crc32c(bytes, 0, bytes.length, number === 0 ? 0 : this.#crcs[number - 1]);
+    if (crc !== this.#crcs[number]) return this.#damaged();
     const transactions = parseAbortedTransactions(bytes, this.#baseOffset, Infinity);
     if (transactions === null) return this.#damaged();
     let firstOffsetMin = Infinity;
@@ -157,10 +201,12 @@ export class TransactionIndexPages {
   }
 
   #damaged(): LogFailure {
-    return new LogFailure('corrupt', this.#directory, `transaction index ${this.#baseOffset} is damaged`);
+    return damagedIndex(this.#directory, this.#baseOffset);
   }
 }
 
 /** A page takes about 4 KiB of the file. */
 const PAGE_ENTRIES = 120;
+/** Number of pages that the comparison with the checksum reads at once. */
+const CHECKED_PAGES = 64;
 const LOADED_PAGES_MAX = 1024;

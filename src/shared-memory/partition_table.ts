@@ -15,8 +15,8 @@ import { field, fieldCount, fieldWords, RowWriter } from './row_writer.ts';
  * | --- | --- | --- |
  * | 0 | version: counts publications; its lowest bit selects the half to read | the row's writer |
  * | 1 | log number, or −1 | control |
- * | 4 to 31 | half 0 (fields: row_writer.ts) | the row's writer |
- * | 36 to 63 | half 1 | the row's writer |
+ * | 2 to 31 | half 0 (fields: row_writer.ts) | the row's writer |
+ * | 34 to 63 | half 1 | the row's writer |
  * | 64, 65 | waiting: one bit per thread with a parked fetch of a consumer | any thread sets, the owner clears |
  * | 66, 67 | released: one bit per thread that has forgotten the replica | any thread sets, control clears |
  * | 68, 69 | known: one bit per thread that has ever learned of the replica | any thread sets, control clears |
@@ -37,7 +37,7 @@ export const rowStride = 384;
 const rowWords = rowStride / 4;
 const versionWord = 0;
 const logNumberWord = 1;
-const halfStart = 4;
+const halfStart = 2;
 const halfDistance = 32;
 const waitingWord = 64;
 const releasedWord = 66;
@@ -110,6 +110,9 @@ export class RowSnapshot {
   previousLeaderEpoch = -1;
   /** Number of entries in the transaction indexes of all segments. */
   abortedTransactions = 0;
+  /** Number and CRC-32C of the entries in the transaction index of the active segment. */
+  activeAborted = 0;
+  activeAbortedCrc = 0;
   logEndOffset = 0;
   highWatermark = 0;
   lastStableOffset = 0;
@@ -367,6 +370,8 @@ export class PartitionTable {
     into.activeSegmentBytes = load(words, half + field.activeSegmentBytes) >>> 0;
     into.previousLeaderEpoch = load(words, half + field.previousLeaderEpoch);
     into.abortedTransactions = load(words, half + field.abortedTransactions);
+    into.activeAborted = load(words, half + field.activeAborted);
+    into.activeAbortedCrc = load(words, half + field.activeAbortedCrc) >>> 0;
     into.logEndOffset = join(field.logEndOffset);
     into.highWatermark = join(field.highWatermark);
     into.lastStableOffset = join(field.lastStableOffset);
@@ -377,7 +382,7 @@ export class PartitionTable {
   }
 }
 
-assert(fieldCount === 21, 'every field is read');
+assert(fieldCount === 23, 'every field is read');
 
 /** Allocates the rows and the log numbers. Control only. */
 export class PartitionSlots {

@@ -17,17 +17,19 @@ export const field = {
   activeSegmentBytes: 11,
   previousLeaderEpoch: 12,
   abortedTransactions: 13,
-  logEndOffset: 14,
-  highWatermark: 16,
-  lastStableOffset: 18,
-  logStartOffset: 20,
-  localLogStartOffset: 22,
-  highestRemoteOffset: 24,
-  leaderEpochStartOffset: 26,
+  activeAborted: 14,
+  activeAbortedCrc: 15,
+  logEndOffset: 16,
+  highWatermark: 18,
+  lastStableOffset: 20,
+  logStartOffset: 22,
+  localLogStartOffset: 24,
+  highestRemoteOffset: 26,
+  leaderEpochStartOffset: 28,
 } as const;
 
 export const fieldCount = Object.keys(field).length;
-export const fieldWords = 28;
+export const fieldWords = 30;
 const everyWord = 2 ** fieldWords - 1;
 
 assert(fieldWords < 31, 'each word of a half has a bit');
@@ -92,6 +94,8 @@ export class RowWriter {
     this.activeSegmentBytes = 0;
     this.previousLeaderEpoch = -1;
     this.abortedTransactions = 0;
+    this.activeAborted = 0;
+    this.activeAbortedCrc = 0;
     this.logEndOffset = 0;
     this.highWatermark = 0;
     this.lastStableOffset = 0;
@@ -179,6 +183,18 @@ export class RowWriter {
   }
   set abortedTransactions(value: number) {
     this.#put(field.abortedTransactions, value);
+  }
+  get activeAborted(): number {
+    return this.#get(field.activeAborted);
+  }
+  set activeAborted(value: number) {
+    this.#put(field.activeAborted, value);
+  }
+  get activeAbortedCrc(): number {
+    return this.#get(field.activeAbortedCrc) >>> 0;
+  }
+  set activeAbortedCrc(value: number) {
+    this.#put(field.activeAbortedCrc, value | 0);
   }
   get previousLeaderEpoch(): number {
     return this.#get(field.previousLeaderEpoch);

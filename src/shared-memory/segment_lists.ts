@@ -13,7 +13,7 @@ import type { RowWriter } from './row_writer.ts';
  * | 2 | generation: changes when the file with this base offset is replaced |
  * | 3 | state, one of `segmentState` |
  * | 4 | length in bytes, up to 4 GiB; for the active segment the row has the current length |
- * | 5 | unused |
+ * | 5 | CRC-32C of the transaction index; for the active segment the row has the current one |
  * | 6, 7 | largest timestamp, −1 for none |
  *
  * Published entries never change:
@@ -43,6 +43,7 @@ export class SegmentEntry {
   generation = 0;
   state: number = segmentState.local;
   bytes = 0;
+  abortedCrc = 0;
   largestTimestamp = -1;
 }
 
@@ -67,6 +68,7 @@ export class SegmentListReader {
     into.generation = Atomics.load(heap, start + 2);
     into.state = Atomics.load(heap, start + 3);
     into.bytes = Atomics.load(heap, start + 4) >>> 0;
+    into.abortedCrc = Atomics.load(heap, start + 5) >>> 0;
     into.largestTimestamp = loadHalves(heap, start + 6);
   }
 
@@ -232,6 +234,7 @@ export class SegmentListWriter {
     Atomics.store(words, start + 2, entry.generation);
     Atomics.store(words, start + 3, entry.state);
     Atomics.store(words, start + 4, entry.bytes | 0);
+    Atomics.store(words, start + 5, entry.abortedCrc | 0);
     storeHalves(words, start + 6, entry.largestTimestamp);
   }
 
@@ -243,6 +246,7 @@ export class SegmentListWriter {
     entry.generation = Atomics.load(words, start + 2);
     entry.state = Atomics.load(words, start + 3);
     entry.bytes = Atomics.load(words, start + 4) >>> 0;
+    entry.abortedCrc = Atomics.load(words, start + 5) >>> 0;
     entry.largestTimestamp = loadHalves(words, start + 6);
     return entry;
   }

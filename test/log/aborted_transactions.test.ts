@@ -6,8 +6,9 @@ import { TransactionFates } from '../../src/log/compaction/transaction_fates.ts'
 import type { PartitionLog } from '../../src/log/partition_log.ts';
 import { ReadPosition, ReadResult } from '../../src/log/read_position.ts';
 import { segmentPath } from '../../src/log/segment_names.ts';
-import { encodeAbortedTransactions, type AbortedTransaction } from '../../src/log/transaction_index.ts';
+import { checksumOf, encodeAbortedTransactions, type AbortedTransaction } from '../../src/log/transaction_index.ts';
 import { DiskError, type Disk } from '../../src/port/disk.ts';
+import { simKernels } from '../simulation/ports/sim_kernels.ts';
 import { decodeBatches, planAll } from './compaction/compaction_machine.ts';
 import { concatenated, directory, LogMachine, readAll, succeeded } from './log_machine.ts';
 import { ProducerModel, writtenOf } from './producer_model.ts';
@@ -235,7 +236,13 @@ function manyAborted(count: number): AbortedTransaction[] {
 test('a large index is read in parts, also when it grows, and by compaction', () => {
   const { machine, log } = withAborted();
   const all = manyAborted(150_000);
-  machine.put(indexPath, encodeAbortedTransactions(all));
+  const writeIndex = (): void => {
+    const bytes = encodeAbortedTransactions(all);
+    machine.put(indexPath, bytes);
+    const { entries, crc } = Object.assign(log.segments[0]!, { aborted: checksumOf(simKernels, bytes) }).aborted;
+    Object.assign(machine.row, { activeAborted: entries, activeAbortedCrc: crc }).publish();
+  };
+  writeIndex();
   let bytesRead = 0;
   const open: Disk['open'] = (path, mode) => {
     const file = machine.disk.open(path, mode);
@@ -254,18 +261,16 @@ test('a large index is read in parts, also when it grows, and by compaction', ()
     assert.deepEqual(collect(machine, aborted, from, to), expected);
     assert.ok(bytesRead <= bytesMax, `${bytesRead} bytes were read for offset ${from}`);
   };
-  check(299_000, 299_500, 100_000);
+  // The first search also reads each entry once, for the checksum.
+  check(299_000, 299_500, 34 * all.length + 100_000);
   // The long transaction is found only behind all others, but the way there is read once.
   check(10, 500, 34 * all.length);
   check(500, 1000, 20_000);
   all.push({ producerId: 1, firstOffset: 300_002, lastOffset: 300_003, lastStableOffset: 300_004 });
-  const file = succeeded(machine.disk.open(indexPath, 'write'));
-  file.write([encodeAbortedTransactions(all.slice(-1))], 34 * (all.length - 1));
-  machine.row.abortedTransactions++;
-  machine.row.publish();
+  writeIndex();
   check(300_000, 300_004, 10_000);
   log.producers.highWatermarkMoved(2);
   assert.equal(log.roll(), null);
-  const fates = succeeded(TransactionFates.read(machine.disk, planAll(machine, log, -1)!));
+  const fates = succeeded(TransactionFates.read(machine.disk, simKernels, planAll(machine, log, -1)!));
   assert.deepEqual(fates.abortedAt(1, 300_002), all.at(-1));
 });

@@ -212,6 +212,7 @@ test('after a clean stop, nothing is scanned and everything is there', () => {
     rebuiltIndexes: 0,
     replayedBatches: 0,
     inheritedGaps: 0,
+    indexDamage: null,
     setAside: null,
   });
   assert.deepEqual(machine.names(), names);

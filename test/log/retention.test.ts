@@ -4,6 +4,7 @@ import * as fc from 'fast-check';
 import type { PublishedSegment } from '../../src/log/log_publication.ts';
 import { findExpired, findTimestampMistake } from '../../src/log/retention.ts';
 import type { ExpiredSegments, ExpiringLog, RetentionRules } from '../../src/log/retention.ts';
+import { noneAborted } from '../../src/log/transaction_index.ts';
 
 const NOW = 1_750_000_000_000;
 const unlimited: RetentionRules = { retentionMs: -1, retentionBytes: -1 };
@@ -14,6 +15,7 @@ function logOf(segments: readonly (readonly [bytes: number, ageMs: number])[]): 
     segments: segments.map(([bytes, ageMs], index) => ({
       baseOffset: index * 10,
       generation: 0,
+      aborted: noneAborted,
       bytes,
       largestTimestamp: NOW - ageMs,
     })),
@@ -91,7 +93,7 @@ test('nothing at or above the high watermark expires', () => {
 
 test('timestamps in another unit than milliseconds are found', () => {
   const mistake = (largestTimestamp: number): string | null =>
-    findTimestampMistake([{ baseOffset: 0, generation: 0, bytes: 1, largestTimestamp }], NOW);
+    findTimestampMistake([{ baseOffset: 0, generation: 0, aborted: noneAborted, bytes: 1, largestTimestamp }], NOW);
   assert.equal(mistake(NOW), null);
   assert.equal(mistake(-1), null);
   assert.match(mistake(NOW / 1000) ?? '', /seconds/);

@@ -364,7 +364,7 @@ suite('row', () => {
       table.snapshot = (_slot, into) => {
         for (;;) {
           const version = Atomics.load(words, 0);
-          const half = 4 + (version & 1) * 32;
+          const half = 2 + (version & 1) * 32;
           into.leaderEpoch = Atomics.load(words, half + 4);
           into.readEpoch = Atomics.load(words, half + 5);
           if (accepts(version, Atomics.load(words, 0))) return true;

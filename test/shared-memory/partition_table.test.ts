@@ -24,6 +24,7 @@ const narrow = [
   'segmentsGeneration',
   'previousLeaderEpoch',
   'abortedTransactions',
+  'activeAborted',
   'rowEpoch',
 ] as const;
 const wide = [
@@ -35,12 +36,12 @@ const wide = [
   'highestRemoteOffset',
   'leaderEpochStartOffset',
 ] as const;
-type FieldName = (typeof narrow)[number] | (typeof wide)[number] | 'activeSegmentBytes';
+type FieldName = (typeof narrow)[number] | (typeof wide)[number] | 'activeSegmentBytes' | 'activeAbortedCrc';
 
 const change = fc.oneof(
   fc.record({ name: fc.constantFrom<FieldName>(...narrow), value: fc.integer() }),
   fc.record({ name: fc.constantFrom<FieldName>(...wide), value: fc.maxSafeInteger() }),
-  fc.record({ name: fc.constant<FieldName>('activeSegmentBytes'), value: fc.nat(2 ** 32 - 1) }),
+  fc.record({ name: fc.constantFrom<FieldName>('activeSegmentBytes', 'activeAbortedCrc'), value: fc.nat(2 ** 32 - 1) }),
 );
 const act = fc.oneof(
   { weight: 4, arbitrary: change },

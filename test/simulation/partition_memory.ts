@@ -65,6 +65,7 @@ export class PartitionMemory {
     const { table } = this;
     return new AbortedTransactions({
       disk,
+      kernels: simKernels,
       table,
       segmentLists,
       directoryOf: () => directory,

@@ -99,6 +99,8 @@ export class SimNode {
   readonly exits: NodeExit[] = [];
   /** Called when the process has ended, by itself or by a fault. */
   ended: () => void = () => {};
+  /** Called before each start, while the node is still down. */
+  starting: () => void = () => {};
   starts = 0;
   /** When the last process became ready. */
   upSinceMs = 0;
@@ -150,6 +152,7 @@ export class SimNode {
 
   start(): void {
     assert(this.#state === 'down', 'the node is already running');
+    this.starting();
     this.starts++;
     this.#state = 'starting';
     this.#stopAsked = false;

@@ -1,5 +1,6 @@
 import type { PartitionLog } from '../partition_log.ts';
 import type { ProducerId } from '../producer_id.ts';
+import type { SegmentChecksum } from '../transaction_index_marks.ts';
 import type { CleanableRange } from './cleanable_range.ts';
 import type { SegmentLimits, SourceSegment } from './segment_groups.ts';
 import type { UnpackingLimits } from './unpacked_records.ts';
@@ -12,11 +13,8 @@ export interface CompactionPlan {
   readonly firstDirtyOffset: number;
   /** Base offset of the segment behind the last one of `segments`. */
   readonly endOffset: number;
-  /**
-   * Base offsets of the segments from `endOffset` on that have markers of aborted transactions. These may have begun
-   * earlier.
-   */
-  readonly laterSegments: readonly number[];
+  /** The transaction indexes of the whole log. Transactions that were aborted behind `endOffset` may have begun earlier. */
+  readonly transactionIndexes: readonly SegmentChecksum[];
   /** Only those that may be compacted. */
   readonly lastProducerBatches: readonly LastProducerBatch[];
   readonly limits: SegmentLimits;
@@ -51,10 +49,10 @@ export function planCompaction(
   lastProducerBatches: readonly LastProducerBatch[],
 ): CompactionPlan {
   const segments: SourceSegment[] = [];
-  const laterSegments: number[] = [];
-  for (const { baseOffset, nextOffset, bytes } of log.segments) {
+  const transactionIndexes: SegmentChecksum[] = [];
+  for (const { baseOffset, nextOffset, bytes, aborted } of log.segments) {
     if (baseOffset < endOffset) segments.push({ baseOffset, nextOffset, bytes });
-    else if (log.producers.hasAborted(baseOffset)) laterSegments.push(baseOffset);
+    if (aborted.entries > 0) transactionIndexes.push({ baseOffset, ...aborted });
   }
   const { segmentBytes, segmentIndexBytes, indexIntervalBytes } = log.config;
   return {
@@ -62,7 +60,7 @@ export function planCompaction(
     segments,
     firstDirtyOffset,
     endOffset,
-    laterSegments,
+    transactionIndexes,
     lastProducerBatches: lastProducerBatches.filter(({ lastOffset }) => lastOffset < endOffset),
     limits: { segmentBytes, segmentIndexBytes, indexIntervalBytes },
     deleteRetentionMs,

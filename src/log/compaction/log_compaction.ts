@@ -140,7 +140,7 @@ class CompactionRun {
     // An old `.cleaned` file could make a later start undo the replacement of segments.
     const error = removeAllCleaned(disk, directory);
     if (error !== null) return LogFailure.ofDisk(error);
-    const transactions = TransactionFates.read(disk, this.#compaction);
+    const transactions = TransactionFates.read(disk, kernels, this.#compaction);
     if (transactions instanceof LogFailure) return transactions;
     const keys = this.#newKeys();
     const scan = new KeyScan(keys, this.#reader, transactions, codecs, unpacking);

@@ -1,9 +1,16 @@
 import { DiskError, type Disk } from '../../port/disk.ts';
-import { readWholeFile } from '../atomic_file.ts';
+import type { Kernels } from '../../port/kernels.ts';
 import { LogFailure } from '../log_failure.ts';
 import type { ProducerId } from '../producer_id.ts';
-import { segmentPath } from '../segment_names.ts';
-import { abortedTransactionBytes, parseAbortedTransactions, type AbortedTransaction } from '../transaction_index.ts';
+import {
+  abortedTransactionBytes,
+  areSameChecksums,
+  checksumOf,
+  damagedIndex,
+  parseAbortedTransactions,
+  readIndexBytes,
+  type AbortedTransaction,
+} from '../transaction_index.ts';
 import type { CompactionPlan } from './compaction_plan.ts';
 
 /**
@@ -25,19 +32,20 @@ export class TransactionFates {
    */
   static read(
     disk: Disk,
-    { directory, segments, laterSegments, endOffset }: CompactionPlan,
+    kernels: Kernels,
+    { directory, transactionIndexes, endOffset }: CompactionPlan,
   ): TransactionFates | LogFailure {
     const all: AbortedTransaction[] = [];
-    for (const baseOffset of [...segments.map((segment) => segment.baseOffset), ...laterSegments]) {
-      const path = segmentPath(directory, baseOffset, '.txnindex');
-      const bytes = readWholeFile(disk, path);
-      if (bytes instanceof DiskError && bytes.code === 'ENOENT') continue;
+    for (const index of transactionIndexes) {
+      const { baseOffset, entries } = index;
+      const bytes = readIndexBytes(disk, directory, baseOffset);
       if (bytes instanceof DiskError) return LogFailure.ofDisk(bytes);
-      // The owner may be writing an entry to the index of the active segment. That transaction ends too late to matter.
+      // The owner may have added entries since the plan was made. Those transactions end too late to matter.
+      const planned = bytes.subarray(0, entries * abortedTransactionBytes);
+      const isSound = areSameChecksums(checksumOf(kernels, planned), index);
+      const transactions = isSound ? parseAbortedTransactions(planned, baseOffset, Infinity) : null;
+      if (transactions === null) return damagedIndex(directory, baseOffset);
       const isLater = baseOffset >= endOffset;
-      const whole = isLater ? bytes.subarray(0, bytes.length - (bytes.length % abortedTransactionBytes)) : bytes;
-      const transactions = parseAbortedTransactions(whole, baseOffset, Infinity);
-      if (transactions === null) return new LogFailure('corrupt', path, 'the transaction index is damaged');
       for (const transaction of transactions) all.push(transaction);
       if (isLater && transactions.some(({ lastStableOffset }) => lastStableOffset >= endOffset)) break;
     }

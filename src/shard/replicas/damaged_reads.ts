@@ -86,7 +86,7 @@ export class DamagedReads {
     const lost = wanted.filter(({ isLost }) => isLost);
     const waiting = wanted.filter(({ isLost, why }) => !isLost && why !== '');
     if (lost.length === 0) stalls.clear(LOST);
-    else stalls.show(LOST, LOST, { partitions: lost.length, why: lost[0]!.why });
+    else stalls.show(LOST, messageOf(lost[0]!), { partitions: lost.length, why: lost[0]!.why });
     if (waiting.length === 0) stalls.clear(WAITING);
     else stalls.report(WAITING, WAITING, { partitions: waiting.length, why: waiting[0]!.why });
     this.#timer = null;
@@ -118,10 +118,15 @@ export class DamagedReads {
     file.askAgainMs = clock.monotonicMs() + LOST_MS;
     if (file.isReported) return;
     file.isReported = true;
-    log.error(LOST, { why });
+    log.error(messageOf(file), { why });
   }
 }
 
+function messageOf({ path }: DamagedFile): string {
+  return path.endsWith('.txnindex') ? INDEX_LOST : LOST;
+}
+
+const INDEX_LOST = 'records cannot be read with read_committed: restart the node, which rebuilds their index';
 const LOST = 'records cannot be read: restore their file, or delete them with kafka-delete-records.sh';
 const WAITING =
   'readers wait for damaged records that another replica may have: bring its broker back. If it is gone for good, ' +

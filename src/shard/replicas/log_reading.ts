@@ -49,6 +49,7 @@ export class LogReading {
     });
     this.abortedTransactions = new AbortedTransactions({
       disk,
+      kernels,
       table,
       segmentLists: segments,
       directoryOf,

@@ -3,6 +3,7 @@ import type { BatchScanner } from '../../log/batch_scanner.ts';
 import type { LogConfig } from '../../log/log_config.ts';
 import { LogFailure } from '../../log/log_failure.ts';
 import { PartitionLog } from '../../log/partition_log.ts';
+import { INDEX_REBUILT } from '../../log/producer_opening.ts';
 import { RowPublication } from '../../log/row_publication.ts';
 import { INHERITED_GAPS } from '../../log/segment_gaps.ts';
 import type { RecoveryPoints } from '../../shared-memory/recovery_points.ts';
@@ -52,6 +53,7 @@ export function openReplicaLog(
     undoesInBackground: true,
     growsInSteps: disk.hasLargeFolios(identity.directory),
     scanner,
+    indexRebuilt: (why) => ports.log.warn(INDEX_REBUILT, { directory: identity.directory, why }),
   });
   if (opened instanceof LogFailure) return opened;
   const gaps = opened.report.inheritedGaps;

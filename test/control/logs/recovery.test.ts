@@ -24,6 +24,7 @@ const whole: RecoveredLog = {
     rebuiltIndexes: 1,
     replayedBatches: 0,
     inheritedGaps: 0,
+    indexDamage: null,
     setAside: null,
   },
 };

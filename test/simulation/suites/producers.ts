@@ -189,9 +189,7 @@ class Life extends ProcessLife {
       if ((!isSnapshot && !name.endsWith('.txnindex')) || !this.random.chance(0.4)) continue;
       this.count('damaged');
       const path = `${directory}/${name}`;
-      // Do not delete transaction indexes: the log could not notice that, because a segment without transactions has
-      // none.
-      if (isSnapshot && this.random.chance(0.5)) disk.unlink(path);
+      if (this.random.chance(0.5)) disk.unlink(path);
       else {
         const file = disk.open(path, 'write');
         if (file instanceof DiskError) continue;

@@ -9,6 +9,7 @@ testSuite(transactionsSuite, {
     'commit in the old protocol',
     'copy committed',
     'aborted record hidden',
+    'transaction index damaged',
     'time-out',
     'second instance',
     'epochs used up',

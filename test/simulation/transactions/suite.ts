@@ -27,6 +27,7 @@ import { bytesOf, type Batch } from './batches.ts';
 import { CommittedLogs, type CommittedLog } from './committed_logs.ts';
 import { beginIdsAt } from './decisions.ts';
 import { stableOffsets } from './group_member.ts';
+import { damageTransactionIndex } from './index_damage.ts';
 import { Ledger } from './ledger.ts';
 import { Operator } from './operator.ts';
 import { drawOptions, type RunOptions } from './options.ts';
@@ -99,6 +100,12 @@ class Run {
       const client = this.#machine(application.id);
       return new Application(this.#stage, application, () => new ClientProcess(client(), this.#proxy));
     });
+    // With a bad disk, the rebuild of an index may meet damaged records at any start.
+    for (const node of hasBadDisk ? [] : nodes.all) {
+      node.starting = () => {
+        if (node.starts % 2 === 1 && damageTransactionIndex(node)) count('transaction index damaged');
+      };
+    }
     const unlucky = hasBadDisk || options.losesPower ? world.random.pick(nodes.all) : null;
     this.#unlucky = unlucky;
     this.#leaderFaults = new LeaderFaults(world, this.#internet, nodes, truth, (node) => faultsOfLeader(node, unlucky));

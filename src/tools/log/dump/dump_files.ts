@@ -7,7 +7,7 @@ import { LogFailure } from '../../../log/log_failure.ts';
 import { baseOffsetOf } from '../../../log/segment_names.ts';
 import { DiskError, type DirectoryEntry } from '../../../port/disk.ts';
 import { BatchPrinter, type Gaps } from './dump_batches.ts';
-import { dumpOffsetIndex, dumpTimeIndex, dumpTransactionIndex } from './dump_indexes.ts';
+import { dumpIndexMark, dumpOffsetIndex, dumpTimeIndex, dumpTransactionIndex } from './dump_indexes.ts';
 import type { DumpContext, DumpMachine, DumpRequest } from './dump_request.ts';
 import {
   dumpLeaderEpochs,
@@ -86,6 +86,8 @@ class FileDump {
         return dumpTimeIndex(context, path, baseOffset);
       case 'transaction index':
         return dumpTransactionIndex(context, path);
+      case 'mark of aborted transactions':
+        return dumpIndexMark(context, path);
       case 'producer snapshot':
         return dumpProducerSnapshot(context, path);
       case 'log start':

@@ -1,4 +1,5 @@
 import { viewOf } from '../../../base/bytes.ts';
+import { directoryOf } from '../../../log/atomic_file.ts';
 import {
   batchIsLegacy,
   batchLastOffset,
@@ -22,19 +23,24 @@ import { relativeOffsetLimit } from '../../../log/log_config.ts';
 import { producerIdAt, type ProducerId } from '../../../log/producer_id.ts';
 import {
   abortedTransactionBytes,
+  areSameChecksums,
+  checksumOf,
   parseAbortedTransactions,
+  readIndexBytes,
   type AbortedTransaction,
 } from '../../../log/transaction_index.ts';
+import { parseIndexMark } from '../../../log/transaction_index_marks.ts';
 import { TransactionMarker } from '../../../log/transaction_marker.ts';
 import { DiskError, type File } from '../../../port/disk.ts';
 import { isTransactional, PRODUCER_ID_AT, recordCountOf } from '../../../protocol/record_batch.ts';
 import type { DumpContext } from './dump_request.ts';
+import { reasonOf } from './problems.ts';
 import { readSmallFile } from './small_files.ts';
 
 const REBUILT = 'The next start of the broker rebuilds the index from the log';
 /** A start only detects entries that are impossible or do not ascend. */
 const DELETE = 'To have the index rebuilt, stop the broker, delete this file, and start the broker again';
-/** A missing transaction index is rebuilt only together with the other indexes. */
+/** Without a mark, a missing transaction index is rebuilt only together with the other indexes. */
 const DELETE_ALL =
   'To have the index rebuilt, stop the broker, delete this file and the .index and .timeindex of the same name, and start the broker again';
 
@@ -128,6 +134,17 @@ export function dumpTransactionIndex(context: DumpContext, path: string): void {
   if (log instanceof DiskError) return;
   compareWithLog(context, path, bytes, log);
   log.close();
+}
+
+/** Prints what a mark says about the transaction index of its segment, and compares the two. */
+export function dumpIndexMark({ disk, kernels, printer, problems }: DumpContext, path: string): void {
+  const mark = parseIndexMark(path.slice(path.lastIndexOf('/') + 1))!;
+  printer.note(`Aborted transactions in the segment's .txnindex: ${mark.entries}`);
+  const bytes = readIndexBytes(disk, directoryOf(path), mark.baseOffset);
+  if (bytes instanceof DiskError) return problems.addUnread(null, `cannot read the .txnindex: ${reasonOf(bytes)}`);
+  // The index of the active segment grows behind its mark.
+  if (areSameChecksums(checksumOf(kernels, bytes.subarray(0, mark.entries * abortedTransactionBytes)), mark)) return;
+  problems.add(0, `the .txnindex of this segment is missing or does not have these entries. ${REBUILT}`);
 }
 
 /** Reports the aborted transactions of a segment for which its index hides too little or too much. */

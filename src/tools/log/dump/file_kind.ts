@@ -2,6 +2,7 @@ import { compactedName, gapEndOf, gapsMarkedName } from '../../../log/gap_marks.
 import { markedStartOf } from '../../../log/log_start_mark.ts';
 import { onlyMillraceName } from '../../../log/new_log.ts';
 import { baseOffsetOf, cleanedSuffix, deletedSuffix, swapSuffix } from '../../../log/segment_names.ts';
+import { parseIndexMark } from '../../../log/transaction_index_marks.ts';
 
 /** What a file contains, according to its name. */
 export type FileKind =
@@ -14,6 +15,7 @@ export type FileKind =
   | 'log start'
   | 'mark of Millrace'
   | 'mark of gaps'
+  | 'mark of aborted transactions'
   | 'mark of compaction'
   | 'offset checkpoint'
   | 'leader epochs'
@@ -48,6 +50,8 @@ export function kindOf(path: string): NamedFile | null {
   if (name === onlyMillraceName) return { kind: 'mark of Millrace', baseOffset: -1 };
   if (name === compactedName) return { kind: 'mark of compaction', baseOffset: -1 };
   if (name === gapsMarkedName || gapEndOf(name) >= 0) return { kind: 'mark of gaps', baseOffset: gapEndOf(name) };
+  const indexMark = parseIndexMark(name);
+  if (indexMark !== null) return { kind: 'mark of aborted transactions', baseOffset: indexMark.baseOffset };
   const marks = [deletedSuffix, cleanedSuffix, swapSuffix, '.part'];
   const mark = marks.find((suffix) => name.endsWith(suffix)) ?? '';
   const original = name.slice(0, name.length - mark.length);

@@ -1,7 +1,12 @@
 import { deepEqual, equal, match } from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeAbortedTransactions, type AbortedTransaction } from '../../../../src/log/transaction_index.ts';
+import {
+  checksumOf,
+  encodeAbortedTransactions,
+  type AbortedTransaction,
+} from '../../../../src/log/transaction_index.ts';
 import { makeBatch } from '../../../log/batches.ts';
+import { simKernels } from '../../../simulation/ports/sim_kernels.ts';
 import { DumpTest, joined } from './dump_machine.ts';
 
 const segment = '/data/orders-0/00000000000000000010';
@@ -27,6 +32,17 @@ function machineWith(entries: readonly AbortedTransaction[]): DumpTest {
   machine.put(`${segment}.txnindex`, encodeAbortedTransactions(entries));
   return machine;
 }
+
+test('a mark is compared with the transaction index, which may have grown', () => {
+  const { crc } = checksumOf(simKernels, encodeAbortedTransactions([first]));
+  const mark = `${segment}.aborted-1-${crc.toString(16).padStart(8, '0')}.deleted`;
+  const outcomes = [[first], [first, second], [second], []].map((entries) => {
+    const machine = machineWith(entries);
+    machine.put(mark, new Uint8Array(0));
+    return machine.dump([mark]).outcome;
+  });
+  deepEqual(outcomes, ['sound', 'sound', 'damaged', 'damaged']);
+});
 
 test('a transaction index is damaged if it does not hide an aborted transaction of its segment', () => {
   equal(machineWith([first, second]).dump([`${segment}.txnindex`]).outcome, 'sound');
