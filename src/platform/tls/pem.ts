@@ -1,20 +1,24 @@
 import type { KeyObject } from 'node:crypto';
 import { lateCrypto } from '../late_modules.ts';
-import { KEY_WITHOUT_CERTIFICATE, StoreError, WRONG_KEY_PASSWORD, type Store } from './store.ts';
+import { KEY_WITHOUT_CERTIFICATE, StoreError, unreadableKey, type Store } from './store.ts';
 
 /** Reads certificates and private keys in PEM, in any order. */
 export function readPem(text: string): Store {
   // An environment variable often has a backslash and an n in place of each line break.
-  const blocks = [...text.replaceAll('\\n', '\n').matchAll(/-----BEGIN ([A-Z0-9 ]+)-----([^]*?)-----END \1-----/g)];
+  const blocks = [
+    ...text.replace(/(?:\\r)?\\n/g, '\n').matchAll(/-----BEGIN ([A-Z0-9 ]+)-----([^]*?)-----END \1-----/g),
+  ];
   if (blocks.length < text.split('-----BEGIN ').length - 1) throw new StoreError('it is cut off');
   const labelled = (ending: string): string[] =>
     blocks.filter(([, label]) => label!.endsWith(ending)).map(([, label, body]) => withLines(label!, body!));
+  if (labelled('PKCS7').length > 0) throw new StoreError('it is PKCS #7; convert it with openssl pkcs7 -print_certs');
   const certificates = labelled('CERTIFICATE').map((pem) => new (lateCrypto().X509Certificate)(pem));
   return {
     trusted: certificates,
     keys: (password) =>
       labelled('PRIVATE KEY').map((pem) => {
         const key = privateKeyOf(pem, password);
+        if (certificates.length === 0) throw new StoreError('it has no certificate; put that into the same file');
         const own = certificates.find((certificate) => certificate.checkPrivateKey(key));
         if (own === undefined) throw new StoreError(KEY_WITHOUT_CERTIFICATE);
         return { key, chain: [own, ...certificates.filter((other) => other !== own)] };
@@ -34,7 +38,7 @@ function withLines(label: string, body: string): string {
 function privateKeyOf(key: string, password: string | null): KeyObject {
   try {
     return lateCrypto().createPrivateKey({ key, passphrase: password ?? '' });
-  } catch {
-    throw new StoreError(WRONG_KEY_PASSWORD);
+  } catch (error) {
+    throw unreadableKey(error);
   }
 }

@@ -2,7 +2,7 @@ import type { KeyObject, X509Certificate } from 'node:crypto';
 import { lateCrypto } from '../late_modules.ts';
 import { Der } from './der.ts';
 import { decrypt, hasValidMac } from './pkcs12_ciphers.ts';
-import { KEY_WITHOUT_CERTIFICATE, StoreError, WRONG_KEY_PASSWORD, WRONG_STORE_PASSWORD } from './store.ts';
+import { KEY_WITHOUT_CERTIFICATE, StoreError, unreadableKey, WRONG_STORE_PASSWORD } from './store.ts';
 import type { KeyEntry, Store } from './store.ts';
 
 /**
@@ -20,10 +20,13 @@ export function readPkcs12(bytes: Buffer, password: string | null): Store {
   }
   const bags = new Der(safes).children.flatMap((safe) => bagsOf(safe, password ?? ''));
   const keyBags = bags.filter((bag) => [KEY_BAG, ENCRYPTED_KEY_BAG].includes(bag.at(0).identifier));
-  const certificateBags = bags.filter((bag) => bag.at(0).identifier === CERTIFICATE_BAG);
+  // A former certificate of a key can still be in the file. The present one has the id of the key, and must be found first.
+  const certificateBags = bags
+    .filter((bag) => bag.at(0).identifier === CERTIFICATE_BAG)
+    .toSorted((one, other) => Number(hasAttribute(other, KEY_ID)) - Number(hasAttribute(one, KEY_ID)));
   // The issuers of a key's certificate are in the file to complete its chain. Java does not trust them for that.
   const isTrusted = (bag: Der): boolean =>
-    keyBags.length === 0 || (bag.children[2]?.children ?? []).some((one) => TRUSTED_BY.includes(one.at(0).identifier));
+    keyBags.length === 0 || hasAttribute(bag, TRUSTED_BY_JAVA) || hasAttribute(bag, KEY_ID);
   const certificates = certificateBags.map(
     (bag) => new (lateCrypto().X509Certificate)(bag.at(1).at(0).at(1).at(0).octets),
   );
@@ -31,6 +34,10 @@ export function readPkcs12(bytes: Buffer, password: string | null): Store {
     trusted: certificates.filter((_, index) => isTrusted(certificateBags[index]!)),
     keys: (keyPassword) => keyBags.map((bag) => entryOf(keyOf(bag, [keyPassword, password]), certificates)),
   };
+}
+
+function hasAttribute(bag: Der, identifier: string): boolean {
+  return (bag.children[2]?.children ?? []).some((attribute) => attribute.at(0).identifier === identifier);
 }
 
 function bagsOf(safe: Der, password: string): Der[] {
@@ -45,14 +52,15 @@ function bagsOf(safe: Der, password: string): Der[] {
 /** `keytool` encrypts the key with the password of the store, even if it was given another one for the key. */
 function keyOf(bag: Der, passwords: readonly (string | null)[]): KeyObject {
   const key = bag.at(1).at(0).encoded;
+  let failure: unknown;
   for (const password of passwords) {
     try {
       return lateCrypto().createPrivateKey({ key, format: 'der', type: 'pkcs8', passphrase: password ?? '' });
-    } catch {
-      // The next password may fit.
+    } catch (error) {
+      failure = error;
     }
   }
-  throw new StoreError(WRONG_KEY_PASSWORD);
+  throw unreadableKey(failure);
 }
 
 /** The certificates of a file have no order, and may belong to several keys. */
@@ -72,5 +80,6 @@ const PLAIN_SAFE = '1.2.840.113549.1.7.1';
 const KEY_BAG = '1.2.840.113549.1.12.10.1.1';
 const ENCRYPTED_KEY_BAG = '1.2.840.113549.1.12.10.1.2';
 const CERTIFICATE_BAG = '1.2.840.113549.1.12.10.1.3';
-/** Attributes of a certificate: Java's mark of trust, and the id that ties it to a key of the file. */
-const TRUSTED_BY = ['2.16.840.1.113894.746875.1.1', '1.2.840.113549.1.9.21'];
+const TRUSTED_BY_JAVA = '2.16.840.1.113894.746875.1.1';
+/** The attribute that ties a certificate to a key of the file. */
+const KEY_ID = '1.2.840.113549.1.9.21';

@@ -17,6 +17,8 @@ const REJECTIONS: Readonly<Record<string, string>> = {
   CERT_HAS_EXPIRED: 'or one of its issuers has expired',
   CERT_NOT_YET_VALID: 'or one of its issuers is not valid yet',
   INVALID_PURPOSE: 'is not meant for this side of a connection',
+  // Node has no names for OpenSSL's complaints about weak algorithms.
+  UNSPECIFIED: 'or one of its issuers is refused, probably for a signature with SHA-1 or an RSA key below 2048 bits',
 };
 
 const FAILURES: readonly (readonly [RegExp, string])[] = [
@@ -29,5 +31,6 @@ const FAILURES: readonly (readonly [RegExp, string])[] = [
   [/ALERT_CERTIFICATE_REQUIRED/, 'the server requires a certificate; set ssl.keystore.location'],
   [/ALERT_(?:UNKNOWN_CA|BAD_CERTIFICATE|CERTIFICATE_)/, 'the peer does not accept the certificate of this side'],
   [/UNSUPPORTED_PROTOCOL|ALERT_PROTOCOL_VERSION/, 'the peer speaks none of ssl.enabled.protocols'],
+  [/KEY_TOO_SMALL/, 'a key is too short; RSA needs at least 2048 bits'],
   [/NO_SHARED_CIPHER/, 'the peer offers no cipher suite that fits ssl.cipher.suites and the key'],
 ];

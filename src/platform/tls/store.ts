@@ -20,3 +20,11 @@ export class StoreError extends Error {}
 export const WRONG_STORE_PASSWORD = 'its password is wrong or missing, or it is damaged';
 export const WRONG_KEY_PASSWORD = 'its private key cannot be read; ssl.key.password may be wrong or missing';
 export const KEY_WITHOUT_CERTIFICATE = 'its private key does not belong to its certificate';
+
+/** Says why OpenSSL could not decrypt a private key. Without a flag, Node has none of the ciphers DES, RC2 and RC4. */
+export function unreadableKey(error: unknown): StoreError {
+  const { opensslErrorStack = [] } = error as { opensslErrorStack?: string[] };
+  const lacksCipher = opensslErrorStack.some((line) => line.endsWith('digital envelope routines::unsupported'));
+  const outdated = 'its private key is encrypted with DES, RC2 or RC4, which Millrace lacks; export it again with AES';
+  return new StoreError(lacksCipher ? outdated : WRONG_KEY_PASSWORD);
+}

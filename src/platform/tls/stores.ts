@@ -1,7 +1,7 @@
 import type { X509Certificate } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import type { KeySource, StoreFile, TrustSource } from '../../port/tls.ts';
-import { SEQUENCE } from './der.ts';
+import { Der, SEQUENCE } from './der.ts';
 import { JKS_MAGIC, readJks } from './jks.ts';
 import { readPem } from './pem.ts';
 import { readPkcs12 } from './pkcs12.ts';
@@ -14,8 +14,11 @@ import { KEY_WITHOUT_CERTIFICATE, StoreError, type KeyEntry, type Store } from '
 export function readKeys(source: KeySource): readonly KeyEntry[] | string {
   return orProblem('path' in source ? `the key store ${source.path}` : 'ssl.keystore.key with its chain', () => {
     const store = 'path' in source ? readStore(source) : readPem(`${source.pemKey}\n${source.pemChain}`);
-    const entries = store.keys(source.keyPassword);
-    if (entries.length === 0) throw new StoreError('it contains no private key');
+    const all = store.keys(source.keyPassword);
+    if (all.length === 0) throw new StoreError('it contains no private key');
+    // Without `-keyalg`, old versions of keytool made keys of DSA. No handshake would succeed with one.
+    const entries = all.filter(({ key }) => key.asymmetricKeyType !== 'dsa');
+    if (entries.length === 0) throw new StoreError('its key is for DSA; make a new one with keytool -keyalg RSA');
     if (entries.some(({ key, chain }) => !chain[0]?.checkPrivateKey(key))) {
       throw new StoreError(KEY_WITHOUT_CERTIFICATE);
     }
@@ -52,8 +55,19 @@ function readStore({ path, password }: StoreFile): Store {
   const bytes = readFileSync(path);
   if (bytes.length >= 4 && bytes.readUInt32BE() === JKS_MAGIC) return readJks(bytes, password);
   if (bytes.includes('-----BEGIN ')) return readPem(bytes.toString('latin1'));
-  if (bytes[0] === SEQUENCE) return readPkcs12(bytes, password);
-  throw new StoreError('it is neither JKS nor PKCS12 nor PEM');
+  // Windows PowerShell redirects into UTF-16, in which every other byte of PEM is zero.
+  if (bytes.includes('-----BEGIN ', 'utf16le')) return readPem(bytes.toString('latin1').replaceAll('\0', ''));
+  if (bytes[0] !== SEQUENCE) throw new StoreError(`it is neither JKS nor PKCS12 nor PEM${remedyFor(bytes)}`);
+  const first = new Der(bytes).at(0);
+  if (first.tag === INTEGER && first.integer === PKCS12_VERSION) return readPkcs12(bytes, password);
+  throw new StoreError('it is DER, as in .cer, .der and .p7b, but no store; convert it to PEM with openssl');
+}
+
+function remedyFor(bytes: Buffer): string {
+  if (bytes.length === 0) return ', but empty';
+  if (bytes.toString('hex', 0, 4) === JCEKS_MAGIC) return ', but JCEKS; convert it with keytool -importkeystore';
+  // The first bytes of JKS, and of PKCS12. The secrets of Kubernetes are shown like this.
+  return /^(?:\/u3\+7Q|MI[AI])/.test(bytes.toString('latin1', 0, 6)) ? ', but base64; decode it' : '';
 }
 
 function orProblem<Content>(name: string, read: () => Content): Content | string {
@@ -68,3 +82,6 @@ function orProblem<Content>(name: string, read: () => Content): Content | string
 }
 
 const STORE_BYTES_MAX = 16 * 1024 * 1024;
+const INTEGER = 0x02;
+const PKCS12_VERSION = 3;
+const JCEKS_MAGIC = 'cececece';

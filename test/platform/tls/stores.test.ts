@@ -51,7 +51,7 @@ test('keys in PEM are read with and without a password, from a file and from a s
     const expected = name.startsWith('ec') ? 'ec Middle' : 'rsa Middle Root';
     const path = fileWith(t, pemChain + pemKey);
     assert.equal(chains({ path, type: 'PEM', password: null, keyPassword: KEY }), expected, name);
-    for (const lineBreak of [' ', '', '\\n', '\r\n']) {
+    for (const lineBreak of [' ', '', '\\n', '\\r\\n', '\r\n']) {
       const inline = { pemKey: pemKey.replaceAll('\n', lineBreak), pemChain: pemChain.replaceAll('\n', lineBreak) };
       assert.equal(chains({ ...inline, keyPassword: KEY }), expected, name);
     }
@@ -76,12 +76,39 @@ test('a store that cannot be used is named with the reason, and without its pass
   assert.match(chainsIn(t, 'ec.pkcs8-aes.key', null), /ssl\.key\.password may be wrong/);
   assert.match(chainsIn(t, 'trust.jks', STORE), /no private key/);
   assert.match(trustedIn(t, 'ec.key', null), /no certificate/);
-  assert.match(trustedIn(t, 'trust.jceks', STORE), /neither JKS nor PKCS12 nor PEM/);
+  assert.match(trustedIn(t, 'trust.jceks', STORE), /neither JKS nor PKCS12 nor PEM, but JCEKS/);
   const file = { type: 'PEM', password: null, keyPassword: null } as const;
   assert.match(chains({ ...file, path: scratchDirectory(t) }), /it is no file/);
   assert.match(chains({ ...file, path: `${scratchDirectory(t)}/missing` }), /ENOENT/);
   const mixed = { pemKey: fixture('rsa.key').toString(), pemChain: fixture('ec.chain').toString(), keyPassword: null };
   assert.match(chains(mixed), /does not belong to its certificate/);
+});
+
+test("a former certificate of the same key does not take the place of the key's own", (t) => {
+  assert.equal(chainsIn(t, 'ec.renewed.p12', STORE), 'ec Middle');
+});
+
+test('PEM that PowerShell has saved as UTF-16 is read', (t) => {
+  const text = `\ufeff${fixture('ec.key').toString()}${fixture('ec.chain').toString()}`;
+  const path = fileWith(t, Buffer.from(text, 'utf16le'));
+  assert.equal(chains({ path, type: 'PEM', password: null, keyPassword: null }), 'ec Middle');
+});
+
+test('a file that is intact but of no use is not called damaged, and its password not wrong', (t) => {
+  const cases: [Buffer | string, RegExp][] = [
+    [fixture('dsa.p12'), /its key is for DSA/],
+    [fixture('ec.des.p12'), /encrypted with DES/],
+    [fixture('ec.pkcs8-des.key'), /encrypted with DES/],
+    [fixture('ec.key'), /it has no certificate/],
+    [new X509Certificate(fixture('root.pem')).raw, /it is DER/],
+    [fixture('root.pem').toString().replaceAll('CERTIFICATE', 'PKCS7'), /it is PKCS #7/],
+    [fixture('ec.jks').toString('base64'), /but base64/],
+    [fixture('ec.openssl3.p12').toString('base64'), /but base64/],
+    ['', /but empty/],
+  ];
+  for (const [content, problem] of cases) {
+    assert.match(chains({ path: fileWith(t, content), type: 'JKS', password: STORE, keyPassword: KEY }), problem);
+  }
 });
 
 test('a store that is half written is refused', (t) => {
