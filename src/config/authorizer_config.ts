@@ -39,6 +39,9 @@ export function readAuthorizer(values: ConfigValues, findings: Findings): Author
     findings.error(values, 'super.users', 'must be principals with semicolons between them, such as User:a;User:b');
   } else if (superUsers.some((user) => /,\s*User:/.test(user))) {
     findings.warn(values, 'super.users', 'has a comma between two users, which makes them one name; use a semicolon');
+  } else if (superUsers.some((user) => /[^\\], +[A-Z]+ ?=/.test(user))) {
+    const remark = 'has a space after a comma, which the subject of a certificate never has; write CN=a,O=b';
+    findings.warn(values, 'super.users', remark);
   }
   const early = values.listOrNull('early.start.listeners') ?? values.list('controller.listener.names');
   return {

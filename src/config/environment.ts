@@ -1,5 +1,6 @@
 import { namesJaasFile } from './jaas.ts';
 import type { ConfigEntry } from './origin.ts';
+import { UnreadableFile, type SecretSource } from './secrets.ts';
 
 export interface EnvironmentEntries {
   readonly entries: readonly ConfigEntry[];
@@ -45,6 +46,33 @@ export function readEnvironment(variables: Readonly<Record<string, string | unde
   }
   return { entries, ignored };
 }
+
+/**
+ * Returns the entry that one of the image's variables for stores stands for, such as `KAFKA_SSL_KEYSTORE_FILENAME`, or a
+ * warning if it cannot be used. Returns any other entry as it is.
+ */
+export function withSecretsOfImage(entry: ConfigEntry, source: Pick<SecretSource, 'readText'>): ConfigEntry | string {
+  const name = keysOfFiles.get(entry.name);
+  if (name === undefined) return entry;
+  const path = `${SECRETS_OF_IMAGE}/${entry.text}`;
+  if (name.endsWith('.location')) return { ...entry, name, text: path };
+  const text = source.readText(path);
+  if (text instanceof UnreadableFile) {
+    return `${entry.origin.place} is ignored, because ${path} cannot be read (${text.code})`;
+  }
+  return { ...entry, name, text, isSecret: true };
+}
+
+const SECRETS_OF_IMAGE = '/etc/kafka/secrets';
+
+/** The images of Apache and Confluent take the names of files in `SECRETS_OF_IMAGE`: of stores, and with their passwords. */
+const keysOfFiles: ReadonlyMap<string, string> = new Map([
+  ['ssl.keystore.filename', 'ssl.keystore.location'],
+  ['ssl.keystore.credentials', 'ssl.keystore.password'],
+  ['ssl.key.credentials', 'ssl.key.password'],
+  ['ssl.truststore.filename', 'ssl.truststore.location'],
+  ['ssl.truststore.credentials', 'ssl.truststore.password'],
+]);
 
 function isScriptVariable(variable: string): boolean {
   return scriptVariables.some((name) => (name.endsWith('_') ? variable.startsWith(name) : variable === name));

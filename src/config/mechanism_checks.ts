@@ -4,8 +4,9 @@ import { readOAuthClient } from './oauth_client_config.ts';
 import { JWKS_URL, readOAuthServer, UNSIGNED } from './oauth_server_config.ts';
 import type { ConfigFindings } from './problems.ts';
 import type { MechanismConfig } from './sasl_config.ts';
+import { isPlaceholder } from './slips.ts';
 
-/** Reports what is wrong with the configs of OAUTHBEARER or GSSAPI on a listener that is bound to `host`. */
+/** Reports what is wrong with the configs of a mechanism on a listener that is bound to `host`. */
 export function checkServerMechanism(
   mechanism: MechanismConfig,
   listener: string,
@@ -15,6 +16,7 @@ export function checkServerMechanism(
   const report = (sentences: string[], ...problems: readonly string[]): void => {
     sentences.push(...problems.map((problem) => `on the listener ${listener}, ${problem}`));
   };
+  report(findings.errors, ...placeholdersIn(mechanism));
   if (mechanism.name === 'GSSAPI') report(findings.errors, ...readKerberosServer(mechanism).problems);
   if (mechanism.name !== 'OAUTHBEARER') return;
   const { keys, problems } = readOAuthServer(mechanism);
@@ -32,8 +34,18 @@ export function checkServerMechanism(
   }
 }
 
-/** Returns what is wrong with the configs of a login with OAUTHBEARER or GSSAPI. */
+/** Returns what is wrong with the configs of a login. */
 export function problemsOfLogin(login: MechanismConfig): readonly string[] {
+  const placeholders = placeholdersIn(login);
+  if (placeholders.length > 0) return placeholders;
   if (login.name === 'OAUTHBEARER') return readOAuthClient(login).problems;
   return login.name === 'GSSAPI' ? readKerberosClient(login).problems : [];
+}
+
+/** A password that is still `${NAME}` would let in everybody who has seen the template. */
+function placeholdersIn({ options }: MechanismConfig): string[] {
+  const names = [...options].filter(([, value]) => isPlaceholder(value)).map(([name]) => name);
+  if (names.length === 0) return [];
+  const remedy = 'write the value, or ${env:NAME} in sasl.jaas.config of a properties file';
+  return [`the login module has a \${…} that nothing replaces, in ${names.join(', ')}; ${remedy}`];
 }

@@ -89,16 +89,18 @@ export function compileReplacement(
  * JavaScript refuses what it does not know, instead of reading it as plain letters.
  */
 function translate(javaPattern: string): RegExp | null {
-  const ignoresCase = javaPattern.startsWith('(?i)');
+  const withoutFlag = javaPattern.replace(/^(\^?)\(\?i\)/, '$1');
+  const ignoresCase = withoutFlag !== javaPattern;
   const literal = (text: string): string =>
     text.replace(/[^\w]/gu, (one) => `\\u{${one.codePointAt(0)!.toString(16)}}`);
-  const source = javaPattern
-    .slice(ignoresCase ? 4 : 0)
+  const source = withoutFlag
     .replace(
       /\\Q(.*?)(?:\\E|$)|\\([^a-zA-Z0-9])|\\p\{(\w+)\}/gu,
       (token, quoted?: string, sign?: string, name?: string) =>
         name === undefined ? literal(quoted ?? sign!) : /^[A-Z][a-z]?$/.test(name) ? token : '\\p{}',
-    );
+    )
+    // In `[\w-.]`, Java reads the dash as itself. Outside of a class, that is so in both languages.
+    .replace(/(\\[wds])-/gi, '$1\\x2d');
   // Java reads this as an intersection of classes, and JavaScript as two more characters.
   if (/\[[^\]]*&&/.test(source)) return null;
   try {

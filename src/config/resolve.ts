@@ -1,7 +1,7 @@
 import { buildNodeConfig, type MachineFacts } from './build_node_config.ts';
 import type { ConfigKey } from './config_key.ts';
 import { addDefaultListeners } from './default_listeners.ts';
-import { readEnvironment } from './environment.ts';
+import { readEnvironment, withSecretsOfImage } from './environment.ts';
 import { jaasFileOf } from './jaas.ts';
 import { findNodeKey, NODE_KEYS } from './keys.ts';
 import { STORED_KEYS } from './keys/replication.ts';
@@ -129,7 +129,11 @@ function mergeLayers(sources: ConfigSources, findings: Findings): ReadonlyMap<st
   if (ignored.length > 0) {
     findings.warnings.push(`these variables only affect Apache Kafka's scripts and are ignored: ${ignored.join(', ')}`);
   }
-  for (const entry of entries) merged.set(entry.name, entry);
+  // The variables come in the order of their names, so `…_LOCATION` overrides `…_FILENAME`, and `…_PASSWORD` `…_CREDENTIALS`.
+  for (const entry of entries.map((one) => withSecretsOfImage(one, sources.secrets))) {
+    if (typeof entry === 'string') findings.warnings.push(entry);
+    else merged.set(entry.name, entry);
+  }
   for (const entry of sources.commandLine) merged.set(entry.name, entry);
   addDefaultListeners(sources, merged, findings);
   addSecureConfigs(merged, sources.environment['KAFKA_OPTS'], findings);
@@ -203,7 +207,8 @@ function warnUnknown(entry: ConfigEntry, findings: Findings): void {
 /** Returns the name that Kafka's official image has for a variable of Bitnami's image, or null for other variables. */
 function officialVariable(variable: string): string | null {
   if (variable === 'KAFKA_KRAFT_CLUSTER_ID') return 'CLUSTER_ID';
-  return variable.startsWith('KAFKA_CFG_') ? variable.replace('CFG_', '') : null;
+  const official = variable.replace(/^KAFKA_CFG_/, 'KAFKA_').replace(/_SCRAM_SHA_(?=\d)/, '_SCRAM___SHA___');
+  return official === variable ? null : official;
 }
 
 function warnOfMissingListeners(

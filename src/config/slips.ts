@@ -44,11 +44,19 @@ export function slipsOf({ name, text, isSecret }: ConfigEntry, { isRefused, hasR
     slips.push('a backslash escapes the next character, so write / or \\\\');
   }
   const variable = isSecret ? null : variableSlip(value, hasReferences);
+  const reference = hasReferences ? '${env:NAME} or ' : '';
   if (variable !== null) slips.push(variable);
   else if (isPath && DOLLAR_FORM.test(value)) {
-    slips.push(`what follows $ is not replaced, so write ${hasReferences ? '${env:NAME} or ' : ''}the full path`);
+    slips.push(`what follows $ is not replaced, so write ${reference}the full path`);
+  } else if (isSecret ? isPlaceholder(value) : REFERENCE.test(value)) {
+    slips.push(`its \${…} is not replaced, so write ${reference}the value`);
   }
   return slips;
+}
+
+/** Whether a text is nothing but `${…}`. A real password can contain these characters, but is hardly made like that. */
+export function isPlaceholder(text: string): boolean {
+  return /^\$\{[^}]+\}$/.test(text);
 }
 
 /** Warns of quotes in `CLUSTER_ID`, which files of variables often pass on. */
@@ -80,6 +88,7 @@ function variableSlip(text: string, hasReferences: boolean): string | null {
 const QUOTED = /^["'‘’“”„].*["'‘’“”]$/s;
 const HALF_QUOTED = /^["'‘’“”„]|["'‘’“”]$/;
 const HOME = /^["']?~/;
+const REFERENCE = /\$\{[\w-]+:[^}]*\}/;
 const DOLLAR_FORM = /\$[\w{(]/;
 /** What is left of a path of Windows: a control character, as from `\temp`, or a drive without a separator. */
 const LOST_BACKSLASH = /\p{Cc}|^[a-z]:[^\\/]/iu;

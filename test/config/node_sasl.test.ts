@@ -117,3 +117,15 @@ test("a listener's login module on the command line is not repeated in messages"
   const commandLine = [{ name, text: `${PLAIN} user_a="hunter2";`, isSecret: false, origin }];
   assert.deepEqual(resolveNode(LISTENERS, { commandLine }).commandArguments, ['--config', 'server.properties']);
 });
+
+test('a password that is still a placeholder stops the start, wherever it was written', () => {
+  const refusal = /OUTSIDE, the login module has a \$\{…\} that nothing replaces, in user_a;/;
+  for (const placeholder of ['${PASSWORD}', '${vault:hunter2}']) {
+    assert.match(errorOf(WITH_USERS.replace('hunter2', placeholder)), refusal);
+  }
+  const module = `${PLAIN} user_a="\${env:PASSWORD}";`;
+  assert.match(errorOf(LISTENERS, withFile(`KafkaServer { ${module} };`)), refusal);
+  const environment = { KAFKA_LISTENER_NAME_OUTSIDE_PLAIN_SASL_JAAS_CONFIG: module };
+  assert.match(errorOf(LISTENERS, { environment }), refusal);
+  assert.deepEqual(resolveFile(WITH_USERS.replace('hunter2', 'a${b}c')).errors, []);
+});

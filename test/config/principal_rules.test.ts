@@ -21,6 +21,8 @@ test('patterns and replacements are read as in Java', () => {
   assert.equal(userOf('RULE:(?i)^cn=(?<name>.*)$/${name}$10$7/', 'CN=b'), 'bb0$7');
   assert.equal(userOf(String.raw`RULE:^\QCN=a.b\E(x)?$/y$1/`, 'CN=a.b'), 'y');
   assert.equal(userOf(String.raw`RULE:^\QCN=a.b\E$/y/`, 'CN=axb'), null);
+  assert.equal(userOf(String.raw`RULE:^CN=([\w-.]+).*$/$1/`, 'CN=a-b.c,O=d'), 'a-b.c');
+  assert.equal(userOf(String.raw`RULE:^(?i)cn=(\w-+)$/$1/`, 'CN=a--'), 'a--');
 });
 
 test('a rule that would mean something else than in Java is refused', () => {

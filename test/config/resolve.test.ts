@@ -1,5 +1,6 @@
 import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import { test } from 'node:test';
+import { STANDARD_AUTHORIZER } from '../../src/config/authorizer_config.ts';
 import fc from 'fast-check';
 import { UnreadableFile, type SecretSource } from '../../src/config/secrets.ts';
 import { resolveFile, resolveNode } from './sources.ts';
@@ -67,6 +68,46 @@ test("variables of Bitnami's image cause warnings that name those of the officia
     warnings.filter((line) => line.includes('; set ')).map((line) => line.replace(/^.*; /, '')),
     ['set KAFKA_NODE_ID instead', 'set CLUSTER_ID instead'],
   );
+});
+
+test('a variable that lacks the dashes of a mechanism is named with them', () => {
+  const { warnings } = resolveFile('', { environment: { KAFKA_LISTENER_NAME_A_SCRAM_SHA_512_SASL_JAAS_CONFIG: 'x' } });
+  match(warnings.join(), /; set KAFKA_LISTENER_NAME_A_SCRAM___SHA___512_SASL_JAAS_CONFIG instead/);
+});
+
+test("the variables of Kafka's image name stores, and files with their passwords", () => {
+  const environment = {
+    KAFKA_SSL_KEYSTORE_FILENAME: 'keys.jks',
+    KAFKA_SSL_KEYSTORE_CREDENTIALS: 'store',
+    KAFKA_SSL_KEY_CREDENTIALS: 'missing',
+    KAFKA_SSL_TRUSTSTORE_FILENAME: 'trust.jks',
+    KAFKA_SSL_TRUSTSTORE_LOCATION: '/own/trust.jks',
+  };
+  const readText = (path: string) => (path === '/etc/kafka/secrets/store' ? 'hunter2\n' : new UnreadableFile('ENOENT'));
+  const more = { environment, secrets: { variable: () => undefined, readText } };
+  const { node, warnings } = resolveFile('listeners=SSL://localhost:1\ninter.broker.listener.name=SSL', more);
+  const { keys, trust } = node!.listeners[0]!.tls!;
+  deepEqual(keys, { path: '/etc/kafka/secrets/keys.jks', type: 'JKS', password: 'hunter2', keyPassword: null });
+  deepEqual(trust, { path: '/own/trust.jks', type: 'JKS', password: null });
+  deepEqual(warnings, [
+    'KAFKA_SSL_KEY_CREDENTIALS is ignored, because /etc/kafka/secrets/missing cannot be read (ENOENT)',
+  ]);
+});
+
+test('a reference that is not replaced causes a warning, which shows nothing of a secret', () => {
+  const environment = { KAFKA_DELEGATION_TOKEN_SECRET_KEY: '${env:hunter2}', KAFKA_BROKER_RACK: 'a-${env:RACK}' };
+  const slip = 'is used letter by letter: its ${…} is not replaced, so write the value';
+  deepEqual(resolveFile('', { environment }).warnings, [
+    `broker.rack = a-\${env:RACK} (KAFKA_BROKER_RACK) ${slip}`,
+    `delegation.token.secret.key = ****** (KAFKA_DELEGATION_TOKEN_SECRET_KEY) ${slip}`,
+  ]);
+});
+
+test('a super user that is spelled as keytool prints it causes a warning', () => {
+  const warningsOf = (user: string): string =>
+    resolveFile(`authorizer.class.name=${STANDARD_AUTHORIZER}\nsuper.users=User:${user}`).warnings.join();
+  match(warningsOf('CN=a, O=b'), /has a space after a comma/);
+  equal(warningsOf('CN=a,O=b').includes('has a space'), false);
 });
 
 test('repeated keys and keys without effect cause one warning each', () => {

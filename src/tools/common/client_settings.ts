@@ -81,7 +81,7 @@ function refusal(entry: ConfigEntry, requirement: string): string {
   if (entry.text.includes('=')) {
     return `${entry.name} (${entry.origin.place}) has another = in its value; give each setting its own line`;
   }
-  // The file of a client cannot refer to variables, as a start file can.
+  // In the file of a client, only `ssl.*` and `sasl.*` can refer to variables.
   const slips = slipsOf(entry, { isRefused: true, hasReferences: false });
   return [`${entry.name} = ${entry.text} (${entry.origin.place}) ${requirement}`, ...slips].join('; ');
 }

@@ -42,3 +42,17 @@ test('the error about an address names the option that has it', () => {
   assert.match(errorOf({ bootstrapServer: 's' }), /^--bootstrap-server s must be/);
   assert.match(errorOf({ bootstrapServer: 's', bootstrapController: 'c' }), /^--bootstrap-server s must be/);
 });
+
+test('the login of a command can refer to secrets', () => {
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'millrace-client-'));
+  const path = join(directory.path, 'secrets');
+  writeFileSync(path, 'password=hunter2');
+  const module = 'org.apache.kafka.common.security.plain.PlainLoginModule required username="a"';
+  const settingsWith = (password: string): unknown =>
+    settingsOf(
+      `security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config=${module} password="${password}";`,
+    );
+  assert.partialDeepStrictEqual(settingsWith(`\${file:${path}:password}`), { clientId: 'millrace' });
+  assert.match(String(settingsWith(`\${file:${path}:other}`)), /sasl\.jaas\.config \(\S+:3\) refers to .* no such key/);
+  assert.match(String(settingsWith('${PASSWORD}')), /nothing replaces, in password/);
+});
