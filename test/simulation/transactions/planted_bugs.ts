@@ -44,7 +44,7 @@ export const transactionBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  bug('late-end-accepted', 18, 'in version 2, an EndTxn of the epoch before ends the next transaction', ATOMICITY, () =>
+  bug('late-end-accepted', 52, 'in version 2, an EndTxn of the epoch before ends the next transaction', ATOMICITY, () =>
     changeDecisions((decide) => (current, at) => {
       const decision = decide(current, at);
       if (decision.kind !== 'answer' || current?.phase !== 'Ongoing' || current.version < 2) return decision;
@@ -53,7 +53,7 @@ export const transactionBugs: readonly PlantedBug[] = [
       return write({ ...earlier.next, producerEpoch: current.producerEpoch + 1 });
     }),
   ),
-  bug('zombie-not-fenced', 2, 'the coordinator takes any older epoch for the current one', /^I7 a zombie/, () =>
+  bug('zombie-not-fenced', 12, 'the coordinator takes any older epoch for the current one', /^I7 a zombie/, () =>
     changeDecisions((decide) => (current, at) => {
       const decision = decide(current, at);
       if (current === undefined || decision.kind !== 'answer' || decision.errorCode === ErrorCode.NONE) return decision;
@@ -78,7 +78,7 @@ export const transactionBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  bug('fenced-producer-verified', 2, 'the coordinator confirms the partitions of a fenced producer', HANGS, () =>
+  bug('fenced-producer-verified', 9, 'the coordinator confirms the partitions of a fenced producer', HANGS, () =>
     changeDecisions((decide) => (current, at) => {
       const decision = decide(current, at);
       if (current === undefined || decision.kind !== 'answer') return decision;
@@ -147,7 +147,7 @@ export const transactionBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  bug('pending-offsets-ignored', 2, 'OffsetFetch does not wait for pending offsets', COPY, () =>
+  bug('pending-offsets-ignored', 51, 'OffsetFetch does not wait for pending offsets', COPY, () =>
     replaceMethod(TransactionalOffsets.prototype, 'isUnstable', () => () => false),
   ),
 ];
