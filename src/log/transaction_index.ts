@@ -97,17 +97,6 @@ export function parseAbortedTransactions(
   return transactions;
 }
 
-/** Returns null if the index is damaged. A missing file means that there are no aborted transactions. */
-export function readTransactionIndex(
-  disk: Disk,
-  directory: string,
-  baseOffset: number,
-  endOffset: number,
-): AbortedTransaction[] | DiskError | null {
-  const bytes = readIndexBytes(disk, directory, baseOffset);
-  return bytes instanceof DiskError ? bytes : parseAbortedTransactions(bytes, baseOffset, endOffset);
-}
-
 /** Returns no bytes if the file is missing. `suffix` ends the name of a file that does not belong to the log yet. */
 export function readIndexBytes(disk: Disk, directory: string, baseOffset: number, suffix = ''): Uint8Array | DiskError {
   const bytes = readWholeFile(disk, segmentPath(directory, baseOffset, '.txnindex') + suffix);

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { test } from 'node:test';
 import { batchLeaderEpoch } from '../../src/log/batch_header.ts';
 import { producerIdAt } from '../../src/log/producer_id.ts';
-import { readTransactionIndex } from '../../src/log/transaction_index.ts';
+import { parseAbortedTransactions, readIndexBytes } from '../../src/log/transaction_index.ts';
 import { parseIndexMark } from '../../src/log/transaction_index_marks.ts';
 import type { Disk } from '../../src/port/disk.ts';
 import { readCleanShutdown } from '../../src/log/clean_shutdown.ts';
@@ -144,7 +144,8 @@ function digestOf(walker: RecordWalker, bytes: Uint8Array, leaderEpoch: number):
 function committedOf(log: PartitionLog, disk: Disk, records: readonly FoundRecord[], end: number): number[][] {
   const aborted = log.segments.flatMap(({ baseOffset }, index) => {
     const next = log.segments[index + 1]?.baseOffset ?? log.logEndOffset;
-    return succeeded(readTransactionIndex(disk, log.directory, baseOffset, next)) ?? assert.fail('a damaged index');
+    const bytes = succeeded(readIndexBytes(disk, log.directory, baseOffset));
+    return parseAbortedTransactions(bytes, baseOffset, next) ?? assert.fail('a damaged index');
   });
   assert.equal(log.producers.abortedTransactions, aborted.length);
   const runs: number[][] = [];

@@ -3,7 +3,7 @@ import { logConfigDefaults } from '../../../src/log/log_config.ts';
 import { LogFailure } from '../../../src/log/log_failure.ts';
 import { recoverLog } from '../../../src/log/log_recovery.ts';
 import { PartitionLog } from '../../../src/log/partition_log.ts';
-import { readTransactionIndex } from '../../../src/log/transaction_index.ts';
+import { parseAbortedTransactions, readIndexBytes } from '../../../src/log/transaction_index.ts';
 import type { Disk } from '../../../src/port/disk.ts';
 import { DiskError } from '../../../src/port/disk.ts';
 import { ErrorCode } from '../../../src/protocol/errors.ts';
@@ -415,7 +415,8 @@ class Life extends ProcessLife {
     const { disk } = this;
     const found: unknown[] = [];
     for (const { baseOffset } of log.segments) {
-      const entries = readTransactionIndex(disk, directory, baseOffset, Infinity);
+      const bytes = readIndexBytes(disk, directory, baseOffset);
+      const entries = bytes instanceof DiskError ? bytes : parseAbortedTransactions(bytes, baseOffset, Infinity);
       if (Array.isArray(entries)) {
         for (const { producerId, firstOffset, lastOffset, lastStableOffset } of entries) {
           found.push({ producerId, firstOffset, lastOffset, lastStableOffset });
