@@ -39,7 +39,7 @@ export class ScramAccounts {
   }
 
   find(name: string, isByToken: boolean): Account {
-    const decoy = this.#decoy(name);
+    const decoy = isByToken ? this.#tokenDecoy(name) : this.#decoy(name);
     const found = isByToken ? this.#token(name) : this.#user(name);
     return typeof found === 'string' ? { credential: decoy, identity: found } : found;
   }
@@ -103,6 +103,14 @@ export class ScramAccounts {
     const isText = model?.salt.every((byte) => BASE_36.includes(String.fromCharCode(byte))) ?? false;
     const salt = isText ? bytes.map((byte) => BASE_36.charCodeAt(byte % BASE_36.length)) : bytes;
     return { salt, iterations: model?.iterations ?? this.#mechanism.iterationsMin, storedKey: key, serverKey: key };
+  }
+
+  /**
+   * Looks like a real token, whose salt is its id. The decoy of a user would not do: a client could ask for a name both
+   * ways, and would get the same salt only if the user does not exist.
+   */
+  #tokenDecoy(id: string): Credential {
+    return { ...this.#decoy(id), salt: this.#tools.kernels.encodeText(id), iterations: this.#mechanism.iterationsMin };
   }
 }
 

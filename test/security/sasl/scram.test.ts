@@ -152,6 +152,14 @@ test('an unknown user costs the server the same digests as a wrong password (CVE
   for (const name of [SHA_256, 'PLAIN']) assert.deepEqual(digestsFor(name, 'nobody'), digestsFor(name, 'alice'));
 });
 
+test('the challenge for a token does not tell whether a user of that name exists', () => {
+  const { server } = setUp();
+  for (const user of ['alice', 'nobody']) {
+    const challenge = tokenOf(serverStep(server(), `n,,n=${user},r=x,tokenauth=true`));
+    assert.equal(challenge.slice(challenge.indexOf(',')), `,s=${btoa(user)},i=4096`);
+  }
+});
+
 test('a user who is removed during the exchange does not get in', () => {
   const { bench, server, client } = setUp();
   const [alice, exchange] = [client('alice', 'secret'), server()];
