@@ -5,7 +5,7 @@ import { FetchRequestWalker } from '../protocol/fetch_walker.ts';
 import { Operation } from '../security/authorizer/operations.ts';
 import { replicaState, RowSnapshot } from '../shared-memory/partition_table.ts';
 import { mayOnCluster } from './denials.ts';
-import { hideIfDenied } from './fetch/fetch_permissions.ts';
+import { hideIfDenied, hideNewlyDenied } from './fetch/fetch_permissions.ts';
 import { FetchResponse } from './fetch/fetch_response.ts';
 import { COMPARING_TOOL, FetchPlan, TOPIC_IDS_FROM, type TopicPlan } from './fetch/fetch_plan.ts';
 import { FetchReading } from './fetch/fetch_reading.ts';
@@ -39,7 +39,7 @@ const metadataFetchHandler = quorumHandler(Call.QuorumFetch);
  * On listeners for controllers, Fetch reads the metadata log. These requests are answered by control.
  *
  * A consumer needs Read for each topic, and a follower ClusterAction (`fetch_permissions.ts`). Each fetch of a session
- * checks that again. A session serves only the principal that has created it.
+ * checks that again, and so does a fetch that has waited. A session serves only the principal that has created it.
  *
  *     served by  this shard, asking owners for epochs
  *     bound      fetch.max.bytes; max.incremental.fetch.session.cache.slots and 128 MiB a shard for sessions
@@ -422,8 +422,12 @@ export class FetchHandler implements ApiHandler {
   }
 
   #read(request: Request, plan: FetchPlan, host: ApiHost): void {
+    const hasWaited = plan.isParked;
     host.unpark(request);
     this.#unlist(request, plan);
+    if (hasWaited && host.authorizer.isEnabled && hideNewlyDenied(plan, request, host)) {
+      this.#evaluate(request, plan, host);
+    }
     this.#reading.begin(request, plan, host);
   }
 

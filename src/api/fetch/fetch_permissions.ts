@@ -16,6 +16,25 @@ export function hideIfDenied(planned: TopicPlan, plan: FetchPlan, request: Reque
   planned.missing = ErrorCode.TOPIC_AUTHORIZATION_FAILED;
 }
 
+/**
+ * Hides the topics that the client may no longer fetch, and returns whether there are any. A client chooses how long its
+ * fetch waits, so it could otherwise read what is written days after it has lost the right.
+ *
+ * @param plan must not be parked
+ */
+export function hideNewlyDenied(plan: FetchPlan, request: Request, host: ApiHost): boolean {
+  let hasHidden = false;
+  for (let index = 0, at = 0; index < plan.topicCount; at += plan.topics[index++]!.partitions) {
+    const planned = plan.topics[index]!;
+    if (planned.topic === null) continue;
+    hideIfDenied(planned, plan, request, host);
+    if (planned.topic !== null) continue;
+    plan.slot.fill(-1, at, at + planned.partitions);
+    hasHidden = true;
+  }
+  return hasHidden;
+}
+
 function mayFetch(
   { topic, nameBytes, missing }: TopicPlan,
   replicaId: number,

@@ -45,6 +45,19 @@ test('a waiting fetch gets no records of an idle partition whose right was taken
   deepEqual(told(machine.takeResponse()!), [FIRST_DENIED, ['1/0', 0, 1, BATCH_BYTES]]);
 });
 
+test('a fetch gets no records of a topic whose right is taken away while it waits', () => {
+  for (const version of [12, 17]) {
+    const denied = new Set<string>();
+    const machine = machineWith(version, denied);
+    const { shard } = machine;
+    equal(machine.fetch(NEW_SESSION, BOTH, [], { maxWaitMs: 500 }), null);
+    denied.add(TOPICS[0]!);
+    for (const topic of [0, 1]) shard.moveWatermark(slotOf(topic, 0), 1);
+    shard.settle();
+    deepEqual(told(machine.takeResponse()!), [FIRST_DENIED, ['1/0', 0, 1, BATCH_BYTES]]);
+  }
+});
+
 test('another principal can neither use nor close a session', () => {
   const machine = machineWith(17, new Set());
   const { sessionId: id } = machine.fetch(NEW_SESSION, BOTH)!;
