@@ -124,6 +124,7 @@ class AclAuthorizer implements Authorizer {
     if (!this.#isLoaded()) return 0;
     const patterns = this.#index.patternsCovering(resource, name);
     const allowed = patterns.length === 0 ? this.#withoutAcls : this.#allowedBy(patterns, session, rights);
+    if (name.length > REMEMBERED_NAME_LENGTH_MAX) return allowed;
     (rights.allowed[resource] ??= new Map()).set(name, allowed);
     this.#rememberedBytes += NAME_BYTES + 2 * name.length;
     return allowed;
@@ -194,6 +195,11 @@ const IMPLIED: ReadonlyMap<number, number> = new Map([
 
 /** Clients choose the names that they ask about. So a thread forgets all decisions when they take this much memory. */
 const REMEMBERED_BYTES_MAX = 32 * 1024 * 1024;
+/**
+ * V8 hashes a text of more than 16,383 characters by its length alone, so a map of such names is searched one by one. No
+ * usual name is nearly as long as this.
+ */
+const REMEMBERED_NAME_LENGTH_MAX = 1024;
 /** Estimates, without the characters. */
 const CLIENT_BYTES = 1024;
 const NAME_BYTES = 64;

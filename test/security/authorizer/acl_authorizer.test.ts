@@ -131,9 +131,9 @@ test('among 100,000 ACLs, a check reads only those of its client and resource, a
 test('a client that asks about ever new names does not fill the memory', () => {
   const { authorizer } = setUp();
   const session = alice();
-  const long = 'x'.repeat(10_000);
-  for (let at = 0; at < 2000; at++) authorizer.wouldAllow(session, Read, Group, `${at}${long}`);
-  equal(session.rights!.allowed[Group]!.size < 1700, true);
+  const long = 'x'.repeat(1000);
+  for (let at = 0; at < 20_000; at++) authorizer.wouldAllow(session, Read, Group, `${at}${long}`);
+  equal(session.rights!.allowed[Group]!.size < 17_000, true);
 });
 
 const NAMES = ['a', 'ab', 'abc', 'b', '*'];
@@ -222,4 +222,16 @@ test('in a secure cluster only nodes have ClusterAction, whatever super users an
     );
   deepEqual(whoMay(Operation.ClusterAction), ['Node:member']);
   deepEqual(whoMay(Operation.Alter), principals);
+});
+
+test('a very long name is decided, but not remembered', () => {
+  const { authorizer, add } = setUp();
+  add({ resourceType: Group, patternType: Pattern.Prefixed, resourceName: 'a' });
+  const session = alice();
+  const names = ['a', 'a'.repeat(20_000), 'b'.repeat(20_000)];
+  deepEqual(
+    names.map((name) => authorizer.wouldAllow(session, Read, Group, name)),
+    [true, true, false],
+  );
+  equal(session.rights!.allowed[Group]!.size, 1);
 });
