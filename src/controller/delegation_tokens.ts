@@ -39,8 +39,16 @@ export interface PlannedToken {
 export class DelegationTokens {
   readonly #config: DelegationTokenConfig;
   readonly #hmacOf: ((tokenId: string) => Uint8Array) | null;
-  /** Requests name a token by its HMAC, which the metadata does not contain. So it is computed once for each token. */
+  /**
+   * Requests name a token by its HMAC, which the metadata does not contain. So it is computed once for each token. The map
+   * can still have tokens that were removed.
+   */
   readonly #idByHmac = new Map<string, string>();
+  /**
+   * The tokens of the decided images that `#idByHmac` has caught up with. Only `create` adds to such an image, so a request
+   * with a made-up HMAC, which every user can send, need not look at all tokens.
+   */
+  readonly #followed = new WeakSet<object>();
 
   /** @param hmacOf null if tokens are switched off */
   constructor(config: DelegationTokenConfig, hmacOf: ((tokenId: string) => Uint8Array) | null) {
@@ -66,6 +74,8 @@ export class DelegationTokens {
     }
     const renewers = request.renewers.map(principalOf);
     if (!hasSpace(image, owner, [owner, requester, ...renewers])) return rejection(ErrorCode.POLICY_VIOLATION);
+    if (this.#idByHmac.size > 2 * TOKENS_MAX) this.#follow(image.tokens.tokens);
+    this.#remember(tokenId);
     const maxTimestamp = after(wallMs, atMost(request.maxLifetimeMs, this.#config.lifetimeMsMax));
     const token = { tokenId, owner, requester, renewers, issueTimestamp: wallMs, maxTimestamp };
     return expiringAt(token, after(wallMs, BigInt(this.#config.renewalMsMax)));
@@ -108,9 +118,8 @@ export class DelegationTokens {
     const unavailable = this.#whyUnavailable(image);
     if (unavailable !== null) return unavailable;
     const { tokens } = image.tokens;
-    const key = hmac.length === HMAC_BYTES ? encodeBase64(hmac) : '';
-    if (key !== '' && !this.#idByHmac.has(key)) this.#follow(tokens);
-    const id = this.#idByHmac.get(key);
+    if (!this.#followed.has(tokens)) this.#follow(tokens);
+    const id = hmac.length === HMAC_BYTES ? this.#idByHmac.get(encodeBase64(hmac)) : undefined;
     return (id === undefined ? null : tokens.get(id)) ?? rejection(ErrorCode.DELEGATION_TOKEN_NOT_FOUND);
   }
 
@@ -118,7 +127,12 @@ export class DelegationTokens {
   #follow(tokens: ReadonlyMap<string, DelegationTokenRecord>): void {
     const added = new Set(tokens.keys());
     for (const [key, id] of this.#idByHmac) if (!added.delete(id)) this.#idByHmac.delete(key);
-    for (const id of added) this.#idByHmac.set(encodeBase64(this.#hmacOf!(id)), id);
+    for (const id of added) this.#remember(id);
+    this.#followed.add(tokens);
+  }
+
+  #remember(id: string): void {
+    this.#idByHmac.set(encodeBase64(this.#hmacOf!(id)), id);
   }
 }
 

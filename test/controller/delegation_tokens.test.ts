@@ -66,6 +66,18 @@ test('only the owner and the renewers can renew or end a token', () => {
   equal(renew(3, 0n), 'DELEGATION_TOKEN_NOT_FOUND');
 });
 
+test('tokens of a former controller are found, and an unknown HMAC makes nobody look at all tokens again', (t) => {
+  const former = setUp();
+  former.create(0);
+  const { create, renew, image } = setUp({ image: former.image });
+  equal(renew(1, 0n), 301n);
+  const listing = t.mock.fn(() => Map.prototype.keys.call(image.tokens.tokens));
+  Object.assign(image.tokens.tokens, { keys: listing });
+  create(1, {}, 'b');
+  deepEqual([renew(2, 0n, 'alice', 'guessed'), renew(2, 0n, 'alice', 'b')], ['DELEGATION_TOKEN_NOT_FOUND', 302n]);
+  equal(listing.mock.callCount(), 0);
+});
+
 test('a token for another user needs CreateTokens on that user', () => {
   const { create, image } = setUp();
   const owner = (ownerPrincipalName: string) => ({ ownerPrincipalType: 'User', ownerPrincipalName });
