@@ -30,14 +30,17 @@ export function planAclCreation(
 ):
   | { readonly records: readonly MetadataRecord[]; readonly results: CreateAclsResponse['results'] }
   | DecisionRejection {
-  const asked = creations.map(({ resourcePatternType, ...rest }) => ({ ...rest, patternType: resourcePatternType }));
   const known = new KnownAcls(acls.index);
   const created: Acl[] = [];
-  const results = asked.map((acl) => {
+  const results: CreateAclsResponse['results'][number][] = [];
+  for (const { resourcePatternType: patternType, ...rest } of creations) {
+    const acl = { ...rest, patternType };
     const rejection = findFault(acl, features.metadataVersion);
     if (rejection === null && known.add(acl)) created.push(acl);
-    return rejection ?? DONE;
-  });
+    // Checked at once, because control sends no heartbeats while it plans.
+    if (created.length > RECORDS_PER_APPEND_MAX) return TOO_MANY_CREATED;
+    results.push(rejection ?? DONE);
+  }
   const characters = created.reduce((sum, acl) => sum + charactersOf(acl), acls.index.characters);
   const isFull = acls.entries.size + created.length > aclsMax || characters > aclsMax * CHARACTERS_PER_ACL;
   if (created.length > 0 && isFull) return tooMany(aclsMax);
@@ -165,6 +168,10 @@ function tooMany(aclsMax: number): DecisionRejection {
 }
 
 const DONE = { errorCode: ErrorCode.NONE, errorMessage: null };
+const TOO_MANY_CREATED = {
+  errorCode: ErrorCode.POLICY_VIOLATION,
+  errorMessage: `A request can create at most ${RECORDS_PER_APPEND_MAX} ACLs. None was created. Split it into smaller requests.`,
+};
 const TOO_MANY_SELECTED = invalid(
   `The filters select more than ${RECORDS_PER_APPEND_MAX} ACLs, or more than a response can list. None was deleted. Use narrower filters.`,
 );

@@ -131,11 +131,10 @@ test('an ACL that two filters select is listed for both, and removed once', () =
 
 test('a deletion that is too large, or would hold up the controller, deletes nothing', () => {
   const image = emptyImage();
-  create(
-    image,
-    Array.from({ length: 10_001 }, (_, at) => ({ resourceName: `t${at}` })),
-    20_000,
-  );
+  const many = Array.from({ length: 10_001 }, (_, at) => ({ resourceName: `t${at}` }));
+  equal(create(image, many, 20_000), 'POLICY_VIOLATION');
+  // Those that exist do not count.
+  for (const acls of [many.slice(0, 1), many]) create(image, acls, 20_000);
   const one = { resourceTypeFilter: Resource.Topic, resourceNameFilter: 't1', patternTypeFilter: Pattern.Literal };
   equal(remove(image, [{}]), 'INVALID_REQUEST');
   equal(

@@ -73,3 +73,17 @@ test('entropy fills every byte and draws numbers from the whole range', () => {
   assert.ok(draws.every((draw) => Number.isInteger(draw) && draw >= 0 && draw < 2 ** 32));
   assert.ok(draws.some((draw) => draw >= 2 ** 31) && draws.some((draw) => draw < 2 ** 31));
 });
+
+test('no random bytes are given twice or left erased, whichever sizes are asked for', () => {
+  const entropy = createEntropy();
+  const words: bigint[] = [];
+  for (let round = 0; round < 20; round++) {
+    for (const length of [16, 24, 1000, 1024, 2048]) {
+      const bytes = new Uint8Array(length);
+      entropy.fill(bytes);
+      entropy.uint32();
+      words.push(...new BigUint64Array(bytes.buffer));
+    }
+  }
+  assert.equal(new Set([0n, ...words]).size, words.length + 1);
+});
