@@ -132,6 +132,11 @@ export interface Socket {
    * see whether a slow reader makes progress.
    */
   readonly writeMark: number;
+  /**
+   * True while the kernel lacks bytes of a write that has returned true, so that `destroy` would lose them. Only TLS, which
+   * copies small writes, has such bytes.
+   */
+  readonly holdsWrittenBytes?: boolean;
   /** Stops reading. A read that has already begun may still deliver bytes once. */
   pauseReading(): void;
   resumeReading(): void;

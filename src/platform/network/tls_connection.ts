@@ -132,6 +132,10 @@ export class TlsConnection implements Socket {
     return this.#writing?.pendingBytes ?? 0;
   }
 
+  get holdsWrittenBytes(): boolean {
+    return this.writeMark > 0;
+  }
+
   /** The handshake goes on. */
   pauseReading(): void {
     this.#isPaused = true;

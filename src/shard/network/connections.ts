@@ -304,7 +304,7 @@ export class Connections {
    */
   finish(connection: Connection): void {
     if (!connection.isOpen) return;
-    if (connection.hasEnded) return this.close(connection);
+    if (connection.hasEnded && !connection.socket.holdsWrittenBytes) return this.close(connection);
     connection.finish();
   }
 
@@ -417,7 +417,8 @@ export class Connections {
       const idleMs = nowMs - connection.lastActivityMs;
       if (!connection.isOpen) {
         // The client has got all responses, or at least the kernel has them. It does not close its side.
-        if (idleMs >= SILENCE_MS_MAX || nowMs - connection.finishedMs >= FINISH_MS_MAX) connection.socket.destroy();
+        const isDone = idleMs >= SILENCE_MS_MAX && !connection.socket.holdsWrittenBytes;
+        if (isDone || nowMs - connection.finishedMs >= FINISH_MS_MAX) connection.socket.destroy();
       } else if (connection.isBlocked) {
         if (connection.stalledMs(nowMs) >= STALL_MS_MIN) stalled.push(connection);
       } else if (connection.isPausedFor(PAUSED_FOR_THROTTLE)) {

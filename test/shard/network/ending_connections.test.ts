@@ -34,6 +34,24 @@ test('a connection that ends reads what the client still sends, because unread b
   shard.assertIdle();
 });
 
+test('a connection that ends waits while TLS holds its last response, but not for ever', () => {
+  const shard = new SmallShard();
+  const [halfClosed, refused] = [0, 1].map(() => Object.assign(shard.connect(), { holdsWrittenBytes: true }));
+  const afterSeconds = (seconds: number): boolean[] => {
+    shard.nowMs += seconds * SECOND;
+    shard.settle();
+    return [halfClosed!.isDestroyed, refused!.isDestroyed];
+  };
+  for (const socket of [halfClosed!, refused!]) socket.deliver(apiVersions(1));
+  halfClosed!.events!.ended();
+  refused!.deliver(BAD_SIZE);
+  shard.settle();
+  assert.deepEqual(afterSeconds(10), [false, false]);
+  refused!.holdsWrittenBytes = false;
+  assert.deepEqual(afterSeconds(1), [false, true]);
+  assert.deepEqual(afterSeconds(20), [true, true]);
+});
+
 test('a client that never stops sending is closed after half a minute', () => {
   const shard = new SmallShard();
   const socket = shard.connect();
