@@ -67,7 +67,9 @@ export class CertificateKeeper {
     let told = '';
     for (;;) {
       const problem = await this.#renew();
-      if (problem === null) return this.#renewIn(this.#leftMs > JOINING_CERTIFICATE_MS ? DAY_MS : RETRY_MS, 0);
+      if (problem === null) {
+        return this.#leftMs > JOINING_CERTIFICATE_MS ? this.#renewAfterDay() : this.#renewIn(RETRY_MS, 0);
+      }
       // A controller may not know a new token yet, so the first refusal is not the last word.
       const isOver = this.authority !== null || (problem.isRefusal && ++refusals >= attemptsMax && !keepsTrying);
       if (isOver) return `This node gets no certificate: ${problem.why}`;
@@ -79,11 +81,22 @@ export class CertificateKeeper {
     }
   }
 
+  /**
+   * Renews when the wall clock has moved by a day, either way. A timer for a day would not notice that a wrong clock was
+   * corrected, or that the machine was suspended, and the certificate could be invalid until then.
+   */
+  #renewAfterDay(leftMsAtIssue = this.#leftMs): null {
+    const check = (): void =>
+      void (Math.abs(this.#leftMs - leftMsAtIssue) < DAY_MS ? this.#renewAfterDay(leftMsAtIssue) : this.#renewIn(0, 0));
+    if (!this.#isClosed) this.#timer = this.#ports.clock.schedule(CHECK_MS, check);
+    return null;
+  }
+
   /** @param failures how many attempts have failed in a row */
   #renewIn(delayMs: number, failures: number): null {
     const attempt = async (): Promise<void> => {
       const problem = await this.#renew();
-      if (problem === null && this.#leftMs > JOINING_CERTIFICATE_MS) return void this.#renewIn(DAY_MS, 0);
+      if (problem === null && this.#leftMs > JOINING_CERTIFICATE_MS) return void this.#renewAfterDay();
       // The first attempts fail while the node joins or the cluster starts. After them, this warns once an hour.
       if (problem !== null && failures % 60 === 10) {
         const fields = { why: problem.why, hoursLeft: Math.max(0, Math.floor(this.#leftMs / 3_600_000)) };
@@ -152,6 +165,7 @@ function issueItself(authority: Authority, wish: Wish): Promise<Issued | NotIssu
 const DAY_MS = 86_400_000;
 /** A certificate with less time left is as good as none. */
 const LEFT_MS_MIN = 600_000;
+const CHECK_MS = 60_000;
 const RETRY_MS = 1000;
 const RETRY_MS_MAX = 60_000;
 const NO_MEANS =

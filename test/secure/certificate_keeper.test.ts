@@ -1,4 +1,5 @@
 import { deepEqual, equal, match, notEqual, ok } from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { test, type TestContext } from 'node:test';
 import { createClock } from '../../src/platform/clock.ts';
@@ -15,6 +16,7 @@ import { FakeServer } from '../tools/common/fake_server.ts';
 import { kernels } from '../tools/kernels.ts';
 
 const SECRET = 'millrace.cluster.secret=9f86d081884c7d659a2feaa0c55ad015';
+const DAY_MS = 86_400_000;
 
 /** A node whose timers fire when the test says so. */
 function setUp(t: TestContext, lines: string) {
@@ -43,26 +45,53 @@ function setUp(t: TestContext, lines: string) {
       scheduled = resolve;
       due();
     });
+  let wallMs = Date.now();
+  t.mock.method(Date, 'now', () => wallMs);
+  const moveClock = (ms: number): void => void (wallMs += ms);
+  /** Moves the clock so far that a renewal is due, and makes the first attempt. */
+  const renewAfter = async (ms: number): Promise<void> => {
+    moveClock(ms);
+    await fire();
+    await fire();
+  };
   const start = () => CertificateKeeper.start(ports, config);
-  return { directory, files: certificateFilesIn(directory), delays, fire, start };
+  return { directory, files: certificateFilesIn(directory), delays, fire, moveClock, renewAfter, start };
 }
 
 test('a node with the secret gets a new key each day, keeps its authority, and tries again after a failure', async (t) => {
-  const { files, delays, fire, start } = setUp(t, `millrace.seeds=127.0.0.1:9093\n${SECRET}`);
+  const { files, delays, fire, moveClock, renewAfter, start } = setUp(t, `millrace.seeds=127.0.0.1:9093\n${SECRET}`);
   ok((await start()) instanceof CertificateKeeper);
   const first = files.read()!;
+  moveClock(DAY_MS - 1);
   await fire();
+  equal(files.read()!.certificate, first.certificate);
+  await renewAfter(1);
   const second = files.read()!;
   notEqual(second.key.split('CERTIFICATE')[0], first.key.split('CERTIFICATE')[0]);
   equal(second.trusted, first.trusted);
 
   mkdirSync(`${files.nodePath}.tmp`);
-  await fire();
+  await renewAfter(DAY_MS);
   equal(files.read()!.certificate, second.certificate);
   rmSync(`${files.nodePath}.tmp`, { recursive: true });
   await fire();
   notEqual(files.read()!.certificate, second.certificate);
-  deepEqual(delays, [86_400_000, 86_400_000, 1000, 86_400_000]);
+  deepEqual(delays, [60_000, 60_000, 0, 60_000, 0, 1000, 60_000]);
+});
+
+test('a node that has started with a wrong clock has valid certificates once the clock is corrected', async (t) => {
+  const { files, moveClock, renewAfter, start } = setUp(t, `millrace.seeds=127.0.0.1:9093\n${SECRET}`);
+  const areValid = (): boolean[] =>
+    [files.read()!.certificate, files.read()!.trusted].map((pem) => {
+      const { validFromDate, validToDate } = new X509Certificate(pem);
+      return validFromDate.getTime() <= Date.now() && Date.now() <= validToDate.getTime();
+    });
+  moveClock(400 * DAY_MS);
+  await start();
+  for (const days of [-800, 400]) {
+    await renewAfter(days * DAY_MS);
+    deepEqual(areValid(), [true, true]);
+  }
 });
 
 test('a node without secret, token and certificate does not start', async (t) => {

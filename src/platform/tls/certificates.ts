@@ -16,6 +16,8 @@ export interface CertificateRequest {
   /** Host names and IP addresses under which the owner may serve. */
   readonly hosts?: readonly string[];
   readonly validDays: number;
+  /** By default a day ago, because the clock of a peer may be behind. */
+  readonly validFrom?: Date;
 }
 
 /** Creates a certificate authority, which can sign the certificates of servers and clients, but no other authority. */
@@ -48,7 +50,7 @@ export function certifyKey(authority: Credentials, request: CertificateRequest, 
 
 /** If the signer has no certificate, the new one signs itself. */
 async function create(
-  { subject, validDays }: CertificateRequest,
+  { subject, validDays, validFrom }: CertificateRequest,
   ownKey: KeyObject,
   signer: { readonly key: string; readonly certificate?: string },
   extensions: readonly X509.Extension[],
@@ -60,8 +62,7 @@ async function create(
   const certificate = await x509.X509CertificateGenerator.create({
     subject,
     issuer: issuer?.subjectName ?? subject,
-    // The clock of a peer may be behind.
-    notBefore: new Date(Math.min(Date.now(), notAfterMs) - DAY_MS),
+    notBefore: validFrom ?? new Date(Math.min(Date.now(), notAfterMs) - DAY_MS),
     notAfter: new Date(notAfterMs),
     publicKey,
     signingKey: lateCrypto().createPrivateKey(signer.key).toCryptoKey(ALGORITHM, false, ['sign']),

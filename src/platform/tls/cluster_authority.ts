@@ -26,7 +26,8 @@ function authorityOf(secret: string): Promise<Credentials> {
   const name = lateCrypto()
     .hash('sha256', key.export({ format: 'jwk' }).x!)
     .slice(0, 16);
-  return createAuthority({ subject: `O=Millrace, CN=Cluster authority ${name}`, validDays: AUTHORITY_DAYS }, key);
+  const subject = `O=Millrace, CN=Cluster authority ${name}`;
+  return createAuthority({ subject, validDays: AUTHORITY_DAYS, validFrom: AUTHORITY_BEGINS }, key);
 }
 
 /** Derives a key of P-256: HKDF (RFC 5869) gives 64 bits more than needed, which are reduced as in FIPS 186-5, A.2.1. */
@@ -70,4 +71,6 @@ function signerOf(
 const ORDER_OF_P256 = 0xffffffff_00000000_ffffffff_ffffffff_bce6faad_a7179e84_f3b9cac2_fc632551n;
 /** The authority ends when the secret is changed, and not by itself: that would lock out all clients at once. */
 const AUTHORITY_DAYS = 100 * 365;
+/** The certificate is written once, so it must not depend on a clock that is ahead at that moment. */
+const AUTHORITY_BEGINS = new Date('2000-01-01T00:00:00Z');
 const DAY_MS = 86_400_000;
