@@ -1,5 +1,6 @@
 import { ADMINISTRATOR, type SecureConfig } from '../../config/secure_config.ts';
 import type { Decider } from '../../controller/decider.ts';
+import { ErrorCode } from '../../protocol/errors.ts';
 import { SCRAM_MECHANISMS, newPassword, saltAnew, scramCredentialRecord } from '../../security/scram_credential.ts';
 import type { ControlEvents } from '../control_events.ts';
 import type { ControlPorts } from '../control_ports.ts';
@@ -43,7 +44,12 @@ export class FirstAdministrator {
       },
       (rejection) => {
         this.#state = rejection === null ? 'done' : 'due';
-        if (rejection !== null || !isNew) return;
+        if (!isNew) return;
+        if (rejection !== null) {
+          // The next controller may commit the user. It then sees no reason to print a password.
+          if (adminPassword === null && rejection.errorCode === ErrorCode.NOT_CONTROLLER) ports.log.warn(IN_DOUBT);
+          return;
+        }
         ports.log.info('created the first administrator', { user: ADMINISTRATOR });
         if (adminPassword !== null) return;
         if (this.#events.administratorCreated !== undefined) return this.#events.administratorCreated(password);
@@ -54,3 +60,7 @@ export class FirstAdministrator {
     );
   }
 }
+
+const IN_DOUBT =
+  'the controller has changed while it created the first administrator; if no node prints the password, ' +
+  "'millrace admin reset' sets another";
