@@ -30,7 +30,8 @@ export interface ParsedDumpOptions {
 const HELP = `
 FILES are files of a log directory, or directories of partitions, whose segments are printed in order. The command only
 reads, so it can be used while a broker is running. The records of __consumer_offsets, __cluster_metadata and other
-internal topics are always printed and decoded, unless you say --format text. Problems are described on standard error.
+internal topics are always printed and decoded, unless you say --format text. Passwords and their verifiers in them are
+printed only with --data. Problems are described on standard error.
 
 Exit codes:
   0  all files are sound

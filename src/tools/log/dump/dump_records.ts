@@ -38,7 +38,7 @@ export class RecordPrinter {
 
   constructor(context: DumpContext) {
     this.#context = context;
-    this.#decoder = new RecordDecoder(context.kernels);
+    this.#decoder = new RecordDecoder(context.kernels, context.request.data);
   }
 
   /** Prints the records of the current batch. */

@@ -49,8 +49,11 @@ export class UndecodedRecord {
 export class RecordDecoder {
   readonly #reader: ByteReader;
   readonly #frame = new RecordFrame();
+  readonly #showsSecrets: boolean;
 
-  constructor(kernels: Kernels) {
+  /** @param showsSecrets whether to leave passwords and their verifiers in metadata records */
+  constructor(kernels: Kernels, showsSecrets: boolean) {
+    this.#showsSecrets = showsSecrets;
     this.#reader = new ByteReader((bytes, start, end) => kernels.decodeText(bytes, start, end));
   }
 
@@ -137,7 +140,8 @@ export class RecordDecoder {
     }
     const data = decodeFields(message, version, reader);
     if (data === null) return new UndecodedRecord('its value is malformed', false);
-    return { key, value: { type: typeName(message), version, data } };
+    const shown = this.#showsSecrets ? data : withoutSecrets(message, data);
+    return { key, value: { type: typeName(message), version, data: shown } };
   }
 
   /** Decodes what the members of a classic group of consumers have sent to each other. */
@@ -162,6 +166,17 @@ export class RecordDecoder {
     return this.#reader.reset(viewOf(bytes), bytes, start, end);
   }
 }
+
+/** People paste dumps into bug reports. */
+function withoutSecrets({ name }: Message, data: ShownFields): ShownFields {
+  if (name === 'UserScramCredentialRecord') return { ...data, storedKey: HIDDEN, serverKey: HIDDEN };
+  const isSecret = name === 'ConfigRecord' && data['value'] !== null && SECRET_NAME.test(data['name'] as string);
+  return isSecret ? { ...data, value: HIDDEN } : data;
+}
+
+/** Goes by the name, so that it also covers the configs of plug-ins, which Apache Kafka stores. */
+const SECRET_NAME = /password|passphrase|secret|jaas\.config$|\.key$/;
+const HIDDEN = '******';
 
 interface RecordType {
   readonly key: Message;

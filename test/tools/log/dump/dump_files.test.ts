@@ -1,5 +1,12 @@
 import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import { test } from 'node:test';
+import { ByteWriter } from '../../../../src/base/bytes.ts';
+import { NODE_KEYS } from '../../../../src/config/keys.ts';
+import { metadataRecord } from '../../../../src/metadata/metadata_record.ts';
+import { MetadataBatchWriter } from '../../../../src/metadata/records.ts';
+import { configRecord } from '../../../../src/protocol/schema/metadata/config_record.ts';
+import { userScramCredentialRecord } from '../../../../src/protocol/schema/metadata/user_scram_credential_record.ts';
+import { simKernels } from '../../../simulation/ports/sim_kernels.ts';
 import { batch, DumpTest, joined } from './dump_machine.ts';
 
 const directory = '/data/orders-0';
@@ -241,4 +248,26 @@ test('renamed copies and files that are to be deleted are printed', () => {
   const nameless = machine.dump([`${directory}/copy.index`]);
   match(nameless.complained, /the name of an index must begin with the offset of its segment/);
   equal(nameless.outcome, 'incomplete');
+});
+
+test('passwords and their verifiers in the metadata are printed only on demand', () => {
+  const secrets = NODE_KEYS.filter(({ name, type }) => type === 'PASSWORD' && !/certificate|token$/.test(name));
+  const key = Buffer.from('hunter22', 'base64');
+  const config = (resourceType: number, name: string, value: string | null) =>
+    metadataRecord(configRecord, 0, { resourceType, resourceName: '1', name, value });
+  const user = { name: 'alice', mechanism: 1, salt: new Uint8Array(3), iterations: 4096 };
+  const writer = new ByteWriter(simKernels.encodeText);
+  new MetadataBatchWriter(simKernels).records(writer, { baseOffset: 0, leaderEpoch: 0, timestampMs: 0 }, [
+    metadataRecord(userScramCredentialRecord, 0, { ...user, storedKey: key, serverKey: key }),
+    ...secrets.map(({ name }) => config(4, `listener.name.ssl.${name}`, 'hunter22')),
+    config(4, 'ssl.key.password', null),
+    config(4, 'min.insync.replicas', '2'),
+    config(2, 'retention.ms', '7'),
+  ]);
+  const valuesWith = (data: boolean): string[] => {
+    const { said } = dumpOf(writer.copyWritten(), { format: 'metadata', data });
+    return [...said.matchAll(/"(?:value|storedKey|serverKey)":"?([^",}]*)/g)].map(([, value]) => value!);
+  };
+  deepEqual(valuesWith(false), [...Array<string>(2 + secrets.length).fill('******'), 'null', '2', '7']);
+  deepEqual(valuesWith(true), [...Array<string>(2 + secrets.length).fill('hunter22'), 'null', '2', '7']);
 });
