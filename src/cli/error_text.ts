@@ -2,7 +2,7 @@ import { findNodeKey } from '../config/keys.ts';
 
 /**
  * Rewrites an error message of commander as one sentence. Commander puts suggestions on a line of their own, and
- * reports an unknown command as a superfluous argument.
+ * reports an unknown command as a superfluous argument. It also repeats values, which may be passwords.
  */
 export function asSentence(text: string): string {
   return text
@@ -14,6 +14,8 @@ export function asSentence(text: string): string {
         ? whole
         : `error: '${name}' is a key of the configuration; use --override ${name}=VALUE\n`,
     )
+    .replace(/^(error: unknown option '[^=]*)=.*'/s, "$1'")
+    .replace(/( argument '[\w.-]*)[^\w.'-].*(' is invalid\. It must be key=value)/s, '$1…$2')
     .replace(/^(error: unknown option '.*')\n$/, '$1; --help lists the options\n')
     .replace(/^error: /, 'millrace: ')
     .replace(/\n\((.*)\)/, ' ($1)');

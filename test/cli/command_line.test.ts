@@ -25,6 +25,8 @@ test('a wrong argument is reported in one sentence, and the exit code is 1', asy
     ],
     [['tune', '-c', '/no/such/file'], /^millrace: Cannot read \/no\/such\/file: the file does not exist\n$/],
     [['--override', 'novalue'], /^millrace: .* It must be key=value\.\n$/],
+    [['-o', 'ssl.key.password:hunter2'], /argument 'ssl\.key\.password…' is invalid\. It must be key=value\.\n$/],
+    [['format', '--add-scrum=[password=hunter2]'], /^millrace: unknown option '--add-scrum'[^=]*$/],
     [['--nonsense'], /^millrace: unknown option '--nonsense'; --help lists the options\n$/],
     [['dump', 'data/orders-0'], /^millrace: unknown command 'dump'; see millrace --help\n$/],
     [['frobnicate'], /^millrace: unknown command 'frobnicate'; see millrace --help\n$/],
