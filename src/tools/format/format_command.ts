@@ -30,6 +30,12 @@ export async function formatCommand(
   held.release();
   if (typeof outcome === 'string') return refused(outcome, output);
   output.say(lines(outcome).join(''));
+  if (asked.addScram.length > 0 && outcome.skipped.includes(resolved.node.storage.metadataDirectory)) {
+    output.complain(
+      'warning: --add-scram has no effect, because the directory of the metadata is formatted already; ' +
+        'kafka-configs.sh creates and changes users while the node runs\n',
+    );
+  }
   return 0;
 }
 

@@ -50,3 +50,11 @@ test('a locked directory is not formatted', async () => {
   match(complained, /held: this process uses it already, .*\n$/);
   deepEqual(readdirSync(path), ['.lock']);
 });
+
+test('users that are not created, because the directory is formatted already, are warned of', async () => {
+  const command = ['format', '-g', '-d', join(directory, 'users'), '--add-scram', 'SCRAM-SHA-256=[name=a,password=b]'];
+  equal((await run(command)).complained, '');
+  const again = await run(command);
+  deepEqual(again.request, { kind: 'end', exitCode: 0 });
+  match(again.complained, /^warning: --add-scram has no effect/);
+});
