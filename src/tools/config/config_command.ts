@@ -1,7 +1,10 @@
 import { addressText } from '../../config/address.ts';
 import { derivedDefaults } from '../../config/derived_defaults.ts';
+import { tlsOfNode } from '../../config/dynamic_tls.ts';
+import type { NodeConfig } from '../../config/node_config.ts';
 import { shownText } from '../../config/problems.ts';
 import type { ResolvedConfig } from '../../config/resolve.ts';
+import { commandPorts } from '../common/command_ports.ts';
 import type { Output } from '../common/output.ts';
 import { complainOf } from '../common/complaints.ts';
 import { loadConfig, type StartOptions, type Surroundings } from '../common/start_options.ts';
@@ -14,6 +17,7 @@ export function checkConfig(file: string, surroundings: Surroundings, output: Ou
   );
   if (!isRight(resolved, output)) return 1;
   const { node } = resolved;
+  complainOf({ ...resolved, warnings: warningsOfStores(node) }, output);
   const listeners = node.listeners.map((listener) => `${listener.name} on ${addressText(listener)}`);
   output.say(
     `${file} is valid: node ${node.nodeId} (${node.roles.join(' and ')}), ${listeners.join(', ')}, ` +
@@ -49,6 +53,15 @@ export function showConfig(
     output.say(`${place}${key.name}=${escapeValue(shownText(text, isSecret))}\n`);
   }
   return 0;
+}
+
+/** These are no errors, because the file may be meant for another machine or user, which has the stores. */
+function warningsOfStores(node: NodeConfig): string[] {
+  return tlsOfNode(node).flatMap((tls) => {
+    // With `millrace.secure`, the start writes the stores.
+    const problem = tls.isFixed ? null : commandPorts().network.checkTls(tls);
+    return problem === null ? [] : `a start here would fail at the listener ${tls.listener}: ${problem}`;
+  });
 }
 
 function isRight(

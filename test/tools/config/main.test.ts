@@ -65,3 +65,17 @@ test('config show prints a valid properties file without secrets', async () => {
   match(all.said, /^millrace\.shards=1$/m);
   match(all.said, /^log\.segment\.bytes=1073741824$/m);
 });
+
+test('config check opens the stores, except those that the start would write', async () => {
+  const check = (...lines: string[]) => run(['config', 'check', fileOf(directory, lines.join('\n'))]);
+  const missing = await check(
+    'listeners=SSL://127.0.0.1:5',
+    'inter.broker.listener.name=SSL',
+    'ssl.keystore.type=PEM',
+    `ssl.keystore.location=${join(directory, 'nothing.pem')}`,
+  );
+  deepEqual(missing.request, { kind: 'end', exitCode: 0 });
+  match(missing.complained, /^warning: a start here would fail at the listener SSL: .*nothing\.pem/);
+  const secret = 'millrace.cluster.secret=9f86d081884c7d659a2feaa0c55ad015';
+  equal((await check('millrace.seeds=127.0.0.1:5', 'millrace.secure=true', secret)).complained, '');
+});
