@@ -133,6 +133,7 @@ test('a mistake in the options rejects the start, and says what to correct', lim
     [acl({ prefixd: true }), /unknown property "prefixd"; did you mean prefixed\?/],
     [acl({ topic: 'orders-*' }), /write a prefix without it/],
     [acl({ topic: undefined, cluster: false }), /must have true for cluster/],
+    [acl({ host: 'localhost' }), /must have an IP address, a network or \* for host/],
     [acl({ host: '127.0.0.1/99' }), /^acls\[0\] \(startBroker\) cannot be stored: /],
     [{ users, config: { listeners: 'PLAINTEXT://127.0.0.1:0' } }, /^listeners \(startBroker\) cannot be set together/],
     [{ ...acl({}), config: { 'authorizer.class.name': '' } }, /^authorizer.class.name .* cannot be set together/],

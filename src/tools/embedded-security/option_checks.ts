@@ -1,5 +1,6 @@
 import { nearestName } from '../../config/nearest.ts';
 import type { CreateAclsRequest } from '../../protocol/schema/30_create_acls.ts';
+import { parseNetwork } from '../../security/authorizer/hosts.ts';
 import { CLUSTER, Operation, Permission, Resource } from '../../security/authorizer/operations.ts';
 import type { AclOperation } from './security_options.ts';
 
@@ -71,7 +72,10 @@ function readAcl(place: string, acl: unknown, users: readonly string[]): readonl
     );
   }
   const host = fields.get('host') ?? '*';
-  if (!isText(host)) throw wrong('must have an IP address, a network or * for host');
+  // A host name would cover nobody, so a rule that denies would silently do nothing.
+  if (!isText(host) || (host !== '*' && parseNetwork(host.replace(/\/.*/, '')) === null)) {
+    throw wrong('must have an IP address, a network or * for host');
+  }
   const operations = [fields.get(verdict)].flat();
   if (operations.length === 0) throw wrong(`must have at least one operation in ${verdict}`);
   return operations.map((operation) => ({
