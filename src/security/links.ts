@@ -24,7 +24,7 @@ export function openLinks(
     listener,
     tls,
     login: login && loginOf(login, ports),
-    tried: problems.watch(listener, `compare the protocol, ssl.* and sasl.* of this listener on both nodes; ${advice}`),
+    tried: problems.watch(listener, tls?.isFixed ? WITH_SECURE : `${WITH_OWN_CONFIGS}; ${advice}`),
     heard: denials.watch({ tls, login }),
   });
   return {
@@ -43,5 +43,8 @@ export function loginOf(config: MechanismConfig, tools: SaslTools): Login {
   return { mechanism: config.name, begin: (host) => (begin ??= clientExchanges(config, tools))(host) };
 }
 
+const WITH_OWN_CONFIGS = 'compare the protocol, ssl.* and sasl.* of this listener on both nodes';
+const WITH_SECURE =
+  'check that both nodes have --secure, and the same millrace.cluster.secret or a certificate from it';
 const OF_CONTROLLERS = 'the addresses of controllers must be those of the first of controller.listener.names';
 const OF_BROKERS = 'every node, also one that is only a controller, reaches brokers by inter.broker.listener.name';

@@ -207,6 +207,7 @@ export function listenerForNodes({ listeners, interBrokerListener }: NodeConfig)
 
 function reasonOf({ failure, why, cause }: PeerFailure): string {
   if (cause === 'unsecured' || cause === 'tls-alert') return UNSECURED + why;
+  if (cause === 'closed') return `${why}; it may run with --secure, or expect TLS or a login`;
   if (failure === 'unsupported') return UNSUPPORTED;
   return UNKNOWN_NAME.has(why) ? `no name server knows its name, ${why}` : why;
 }

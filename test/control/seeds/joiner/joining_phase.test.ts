@@ -60,6 +60,13 @@ class Machine {
     return this;
   }
 
+  /** Closes every connection to the port of the seeds, as a listener with TLS does for plain text. */
+  closeConnections(): void {
+    const address = { host: '', port: 9093, backlog: 10, shared: false };
+    const events = { listening: () => {}, failed: () => {}, closed: () => {} };
+    new SimNetwork(this.#host, this.#thread).listen(address, { ...events, accepted: (socket) => socket.destroy() });
+  }
+
   end(): void {
     this.#phase?.close();
     this.start = null;
@@ -121,6 +128,17 @@ test('a crash between the membership and the format is repaired by the next star
   const again = a.begin().start!;
   ok(a.disk.exists('/data/meta.properties'));
   equal(again.membership?.isFounder, true);
+});
+
+test('a seed that closes the connection may be secured, and the log says so', () => {
+  const { world, all } = machines('a', 'b');
+  const [a, b] = all as [Machine, Machine];
+  a.closeConnections();
+  b.begin();
+  ok(
+    world.runUntil(() => b.log.has('info', 'it may run with --secure'), 10_000),
+    JSON.stringify(b.log.lines),
+  );
 });
 
 test('a forced node forms a cluster alone', () => {
