@@ -164,6 +164,10 @@ test('a secure cluster', { timeout: 2 * hangLimitMs, skip: skipOnKafka }, async 
       password: string;
     };
     notEqual(reset.password, password);
+    let complaint = '';
+    const output = { say: () => {}, complain: (text: string) => void (complaint += text) };
+    equal(await resetAdministrator({ ...options, bootstrapServer: `127.0.0.1:${otherPort}` }, SURROUNDINGS, output), 2);
+    match(complaint, /--bootstrap-server must name a listener for clients/);
     const outcomes = [await connect(settingsWith(reset.password)), await connect(settingsWith(password))];
     deepEqual(
       outcomes.map((outcome) => outcome instanceof Connection),

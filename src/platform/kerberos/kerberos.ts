@@ -42,7 +42,7 @@ export const kerberos: Kerberos = {
     try {
       accessSync(client.keytab, constants.R_OK);
     } catch (error) {
-      return (error as Error).message;
+      return `the keytab ${client.keytab} cannot be read (${(error as NodeJS.ErrnoException).code})`;
     }
     // The keys of a client are found in the same way as those of a service.
     return kerberos.checkService(client);

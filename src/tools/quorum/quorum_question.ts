@@ -193,7 +193,9 @@ export async function interview(
   if (partition === undefined || errorCode !== ErrorCode.NONE) {
     const code = errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
     const isLeaderless = LEADERLESS.includes(code);
-    const reason = isLeaderless ? 'knows no leader' : `answers DescribeQuorum with ${errorName(code)}`;
+    const advice =
+      code === ErrorCode.CLUSTER_AUTHORIZATION_FAILED ? '; it needs the permission Describe on the cluster' : '';
+    const reason = isLeaderless ? 'knows no leader' : `answers DescribeQuorum with ${errorName(code)}${advice}`;
     return { ...known, quorum: null, problem: new NoResponse(reason), isLeaderless };
   }
   return { ...known, quorum: ledQuorum(response, cluster), problem: null, isLeaderless: false };

@@ -75,7 +75,7 @@ async function setPassword(settings: ClientSettings, password: string): Promise<
     if (problem === null) return null;
     problems.push(`${addressText(server)} ${problem}`);
   }
-  return problems.join('; ');
+  return `${problems.join('; ')} (--bootstrap-server must name a listener for clients of this cluster)`;
 }
 
 async function alterUser(connection: Connection, password: string): Promise<string | null> {

@@ -255,7 +255,7 @@ test('a server that gives no usable response is described in one line, and the e
   await using refusing = await FakeServer.answering({ ...controller, quorum: () => failed(31) });
   const { exitCode, complained } = await run({ servers: refusing.address });
   equal(exitCode, 2);
-  match(complained, /answers DescribeQuorum with CLUSTER_AUTHORIZATION_FAILED/);
+  match(complained, /answers DescribeQuorum with CLUSTER_AUTHORIZATION_FAILED; it needs the permission Describe/);
 });
 
 test('one working server in the list is enough', async () => {

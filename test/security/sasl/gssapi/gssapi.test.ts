@@ -110,7 +110,7 @@ describe('GSSAPI', { skip: skipKdc }, () => {
       const check = (changes: object): string | null =>
         checkGssapi(mechanism('GSSAPI', {}, { ...kdc.options('kafka/localhost'), ...changes }), side, tools.kerberos);
       assert.equal(check({}), null);
-      assert.match(check({ keyTab: kdc.keytab('nobody') })!, /nobody\.keytab/);
+      assert.match(check({ keyTab: kdc.keytab('nobody') })!, /(?:the keytab|Key table file) \S+nobody\.keytab/);
       assert.match(check({ keyTab: kdc.keytab('alice') })!, /kafka\/localhost/);
     }
   });
