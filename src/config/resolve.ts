@@ -9,6 +9,7 @@ import { findBrokerKey, readListenerKey } from './listener_keys.ts';
 import { checkLockOut } from './lock_out.ts';
 import { nearestName } from './nearest.ts';
 import type { NodeConfig } from './node_config.ts';
+import { shownUrl } from './oauth_endpoint.ts';
 import { DEFAULT_ORIGIN, type ConfigEntry } from './origin.ts';
 import { Findings, shownText } from './problems.ts';
 import { BrokenProperties, readProperties } from './properties.ts';
@@ -102,7 +103,7 @@ export function resolveConfig(sources: ConfigSources): ResolvedConfig {
     // The value of an unknown key may be a password.
     if (key === null && !PROVIDER_KEYS.test(entry.name)) continue;
     const isUsed = !withoutEffect.includes(entry.name);
-    reportSlips({ ...entry, isSecret: entry.isSecret || key?.type === 'PASSWORD' }, isUsed, findings);
+    reportSlips({ ...entry, isSecret: holdsSecret(entry, key) }, isUsed, findings);
   }
   return {
     values,
@@ -112,9 +113,17 @@ export function resolveConfig(sources: ConfigSources): ResolvedConfig {
   };
 }
 
-/** Leaves out passwords, because nothing that is printed may contain them. */
+/** Whether the value must not be shown. The URL of an OAuth issuer can have a password or a key in it. */
+function holdsSecret({ name, text, isSecret }: ConfigEntry, key: ConfigKey | null): boolean {
+  return isSecret || key?.type === 'PASSWORD' || (name.endsWith('.endpoint.url') && shownUrl(text) !== text);
+}
+
+/** Leaves out secrets, because the arguments are printed. An unknown key may be a misspelled one for a password. */
 function commandArgumentsOf({ file, commandLine }: ConfigSources): readonly string[] {
-  const overrides = commandLine.filter(({ name, isSecret }) => !isSecret && findBrokerKey(name)?.type !== 'PASSWORD');
+  const overrides = commandLine.filter((entry) => {
+    const key = findBrokerKey(entry.name);
+    return key !== null && !holdsSecret(entry, key);
+  });
   return [
     ...(file === null ? [] : ['--config', file.path]),
     ...overrides.flatMap(({ name, text }) => ['--override', `${name}=${text}`]),
@@ -151,12 +160,33 @@ function mergeFile(
     findings.errors.push(read.message);
     return;
   }
-  for (const name of read.repeated) findings.warnings.push(`${name} is set more than once; the last value is used`);
+  const strays = read.entries.filter(isStrayLine);
+  if (strays.length > 0) {
+    const lines =
+      strays.length === 1 ? 'is no config and is' : `and ${strays.length - 1} more lines are no configs and are`;
+    const remedy = 'a value goes on in the next line only after a backslash';
+    findings.warnings.push(`the line ${strays[0]!.origin.place} ${lines} ignored; ${remedy}`);
+  }
+  for (const repeated of read.repeated) {
+    if (strays.some(({ name }) => repeated.startsWith(`${name} (`))) continue;
+    findings.warnings.push(`${repeated} is set more than once; the last value is used`);
+  }
   const providers = readSecretProviders(read.entries, findings);
-  for (const entry of read.entries) {
+  for (const entry of read.entries.filter((one) => !isStrayLine(one))) {
     const withSecrets = putSecretsIn(entry, providers, secrets, findings);
     if (withSecrets !== null) merged.set(entry.name, withSecrets);
   }
+}
+
+/**
+ * Whether a line has no value and nothing like the name of a config. It is never shown, because it may be a password that
+ * has slipped out of its line, or a line of a private key in PEM. Base64 can end with equals signs.
+ */
+function isStrayLine({ name, text }: ConfigEntry): boolean {
+  if (/^-----(?:BEGIN|END)$/.test(name)) return true;
+  return (
+    /^=?\s*$/.test(text) && !/^[a-z]+\.[\w.-]+$/.test(name) && findNodeKey(name) === null && !removedNames.test(name)
+  );
 }
 
 function putSecretsIn(
@@ -179,7 +209,7 @@ function defaultValue(key: ConfigKey): StoredConfig['value'] {
 
 function readSetting(key: ConfigKey, entry: ConfigEntry, findings: Findings): StoredConfig | null {
   const value = parseConfigValue(key, entry.text);
-  const isSecret = entry.isSecret || key.type === 'PASSWORD';
+  const isSecret = holdsSecret(entry, key);
   if (!(value instanceof InvalidValue)) return { key, text: entry.text, value, isSecret, origin: entry.origin };
   findings.errors.push(
     `${entry.name} = ${shownText(entry.text, isSecret)} (${entry.origin.place}) ${value.requirement}`,
@@ -197,10 +227,14 @@ function warnUnknown(entry: ConfigEntry, findings: Findings): void {
     findings.warnings.push(`${where} is ignored; only kafka-configs.sh sets it, in the metadata of a running cluster`);
     return;
   }
+  // The prefix of a listener and a mechanism is kept as it is.
+  const prefix =
+    /^listener\.name\.[^.]+\.(?:(?:plain|scram-sha-\d+|oauthbearer|gssapi)\.)?/i.exec(entry.name)?.[0] ?? '';
   const names = NODE_KEYS.map((key) => key.name);
-  const nearest = nearestName(entry.name, names);
+  const nearest = nearestName(entry.name.slice(prefix.length), names);
   const variable = officialVariable(entry.origin.place);
-  const hint = variable !== null ? `; set ${variable} instead` : nearest === null ? '' : `; did you mean ${nearest}?`;
+  const hint =
+    variable !== null ? `; set ${variable} instead` : nearest === null ? '' : `; did you mean ${prefix}${nearest}?`;
   findings.warnings.push(`${where} is not a config of Millrace or Apache Kafka and is ignored${hint}`);
 }
 

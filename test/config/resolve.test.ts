@@ -378,3 +378,33 @@ test('the arguments of the command line are kept for messages, without passwords
     'log.dirs=/a b',
   ]);
 });
+
+test('a private key or a password that has slipped out of its line is not printed', () => {
+  const pem = ['-----BEGIN PRIVATE KEY-----', 'hunter2+AQAB/x', 'hunter2=', 'hunter2x==', '-----END PRIVATE KEY-----'];
+  const warningsOf = (...lines: string[]): string[] =>
+    resolveFile(lines.join('\n')).warnings.map((warning) => warning.replace(/; a value goes on .* backslash$/, ''));
+  deepEqual(warningsOf('ssl.keystore.key=', ...pem, ...pem), [
+    'the line server.properties:2 and 9 more lines are no configs and are ignored',
+  ]);
+  deepEqual(warningsOf('ssl.key.password=', '  hunter2'), ['the line server.properties:2 is no config and is ignored']);
+  match(warningsOf('broker.rak=').join(), /did you mean broker\.rack\?/);
+});
+
+test('secrets in the URL of an issuer, and behind a misspelled key on the command line, are not shown', () => {
+  const name = 'sasl.oauthbearer.jwks.endpoint.url';
+  const isSecret = (url: string): boolean => resolveFile(`${name}=${url}`).values.setting(name).isSecret;
+  const urls = ['https://a:hunter2@x.example/keys', 'https://x.example/keys?key=hunter2', 'https://x.example/keys'];
+  deepEqual(urls.map(isSecret), [true, true, false]);
+  const origin = { kind: 'command line', place: '--override' } as const;
+  const commandLine = [{ name: 'ssl.key.pasword', text: 'hunter2', isSecret: false, origin }];
+  ok(!JSON.stringify(resolveNode('', { commandLine })).includes('hunter2'));
+});
+
+test('a misspelled key behind the prefix of a listener gets a suggestion', () => {
+  for (const [prefix, written, meant] of [
+    ['listener.name.ssl.', 'ssl.client.aut', 'ssl.client.auth'],
+    ['listener.name.a.scram-sha-512.', 'sasl.jass.config', 'sasl.jaas.config'],
+  ]) {
+    equal(resolveFile(`${prefix}${written}=x`).warnings[0]!.split('; ').at(-1), `did you mean ${prefix}${meant}?`);
+  }
+});
