@@ -37,6 +37,12 @@ export function readAuthorizer(values: ConfigValues, findings: Findings): Author
   const superUsers = written.map((user) => user.trim()).filter((user) => user !== '');
   if (!superUsers.every((user) => user.includes(':'))) {
     findings.error(values, 'super.users', 'must be principals with semicolons between them, such as User:a;User:b');
+  } else if (superUsers.some((user) => /^user\s*:/i.test(user) && !/^User:\S/.test(user))) {
+    findings.warn(
+      values,
+      'super.users',
+      'has a principal that nobody has; write User:NAME, with this case and no space',
+    );
   } else if (superUsers.some((user) => /,\s*User:/.test(user))) {
     findings.warn(values, 'super.users', 'has a comma between two users, which makes them one name; use a semicolon');
   } else if (superUsers.some((user) => /[^\\], +[A-Z]+ ?=/.test(user))) {

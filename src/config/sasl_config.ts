@@ -39,11 +39,12 @@ export function readClientLogin(
 ): MechanismConfig | InvalidValue {
   const name = properties.get('sasl.mechanism')?.trim() ?? 'GSSAPI';
   if (!MECHANISM_CLASSES.has(name)) return new InvalidValue(`sasl.mechanism = ${name} must be ${KNOWN_MECHANISMS}`);
+  const setting = `sasl.mechanism = ${name}${properties.has('sasl.mechanism') ? '' : ' (default)'}`;
   const text = properties.get(JAAS_KEY);
   const found = text === undefined ? optionsInFile(name, file, ['KafkaClient']) : optionsInValue(name, JAAS_KEY, text);
   if (found instanceof InvalidValue) return found;
   if (found === null) {
-    return new InvalidValue(`sasl.mechanism = ${name} needs ${JAAS_KEY} = ${exampleModule(name, 'client')}`);
+    return new InvalidValue(`${setting} needs ${JAAS_KEY} = ${exampleModule(name, 'client')}`);
   }
   const configs = [...properties].filter(([key]) => key.startsWith('sasl.') && key !== JAAS_KEY);
   const login = { name, options: found, configs: new Map(configs.map(([key, value]) => [key, value.trim()])) };

@@ -27,6 +27,7 @@ test('super users are separated by semicolons, so that they can be the names of 
   deepEqual([node!.authorizer!.superUsers, warnings], [['User:CN=a,O=b', 'User:c'], []]);
   match(errorsOf(AUTHORIZER, 'super.users=admin'), /super.users .* such as User:a;User:b/);
   match(warningsOf(AUTHORIZER, 'super.users=User:a,User:b'), /use a semicolon/);
+  for (const user of ['user:a', 'User: a']) match(warningsOf(AUTHORIZER, `super.users=${user}`), /write User:NAME/);
 });
 
 test('an authorizer that cannot be loaded stops the start, and super users without one are warned of', () => {

@@ -136,14 +136,17 @@ export class TlsContext {
     const { pins, trust, checksHostName, acceptsAnyServer } = this.#settings;
     if (acceptsAnyServer === true && pins.length === 0) return null;
     const isPinEnough = pins.length > 0 && trust === null;
-    if (!stream.authorized && !isPinEnough) return describeRejection('server', stream);
+    if (!stream.authorized && !isPinEnough) {
+      const hint = trust === null ? '; ssl.truststore.location is not set, so only public authorities count' : '';
+      return describeRejection('server', stream) + hint;
+    }
     if (pins.length > 0 && !provenPart(chainOf(stream)).some((certificate) => pins.includes(pinOf(certificate)))) {
       return "the server's certificate is not valid, or does not lead to a pinned key";
     }
     const certificate = stream.getPeerCertificate();
     if (!checksHostName || lateTls().checkServerIdentity(host, certificate) === undefined) return null;
     const names = certificate.subjectaltname ?? subjectOf(certificate.raw);
-    return `the server's certificate is for ${names}, not for ${host}; an empty ssl.endpoint.identification.algorithm accepts that`;
+    return `the server's certificate is for ${names}, not for ${host}; use one of its names, or turn the check off with an empty ssl.endpoint.identification.algorithm`;
   }
 }
 

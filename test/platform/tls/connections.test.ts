@@ -175,8 +175,14 @@ test('clients that connect at once each get the subject of their own certificate
 test("a client checks the server's authority and host name", async (t) => {
   const { seenBy } = await serve(t, settings({ keys: keysOf(await issue('CN=far', 100, ['far.example'])) }));
   assert.match(await seenBy('client', settings({ checksHostName: false })), /not signed by an authority/);
-  assert.match(await seenBy('client', settings({ trust: null, checksHostName: false })), /not signed by an authority/);
-  assert.match(await seenBy('client', settings({ trust })), /is for DNS:far\.example, not for 127\.0\.0\.1/);
+  assert.match(
+    await seenBy('client', settings({ trust: null, checksHostName: false })),
+    /not signed by an authority.*truststore\.location is not set/,
+  );
+  assert.match(
+    await seenBy('client', settings({ trust })),
+    /is for DNS:far\.example, not for 127\.0\.0\.1; use one of its names/,
+  );
   assert.equal(await seenBy('client', settings({ trust, checksHostName: false })), 'CN=far');
 });
 
