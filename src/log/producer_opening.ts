@@ -191,12 +191,12 @@ export class ProducerOpening implements OpenedProducers {
 
   /**
    * Whether a transaction that is open in this snapshot could stay open for ever. A damaged index makes the replay begin at
-   * an old segment, from which compaction may have removed the marker since. An earlier snapshot must serve then.
+   * an old segment, from which compaction may have removed the marker since. An earlier snapshot must serve then, or none.
    */
   #mayLackMarker(offset: number, entries: readonly ProducerEntry[]): boolean {
     const { segments, trustedBelow } = this.#options;
-    const isInMiddle = offset > segments[0]!.baseOffset && offset < segments.at(-1)!.baseOffset;
-    return this.#trustedBelow < trustedBelow && isInMiddle && entries.some((entry) => entry.isInTransaction);
+    const isOld = offset < segments.at(-1)!.baseOffset;
+    return this.#trustedBelow < trustedBelow && isOld && entries.some((entry) => entry.isInTransaction);
   }
 
   /**

@@ -264,37 +264,42 @@ test('a reader gets to the end of a log whose last batch is a transaction marker
   }
 });
 
-test('rebuilding a transaction index does not reopen a transaction that compaction has removed', () => {
-  const machine = new LogMachine(1);
-  const log = machine.open(config);
-  const write = (key: string, producerId = -1, isMarker = false): void => {
-    const offset = log.logEndOffset;
-    const record = { offset, key, value: 'value', timestamp: machine.clock.wallMs() };
-    const ofProducer =
-      producerId < 0 ? {} : { producerId, transaction: { isAborted: true }, baseSequence: 0, isMarker };
-    const batch = { ...plainBatch, ...ofProducer, baseOffset: offset, lastOffset: offset, records: [record] };
-    append(machine, log, [encodeModelBatch(batch)]);
-  };
-  write('a', 7);
-  write('b');
-  assert.equal(log.roll(), null);
-  write('', 7, true);
-  write('c');
-  assert.equal(log.roll(), null);
-  write('d', 8);
-  for (let round = 0; round < 5; round++) {
-    log.producers.expire(Infinity, 0);
-    // The segments are not merged, so the snapshot between them stays.
-    const plan = planAll(machine, log, -1)!;
-    compact(machine, log, { ...plan, limits: { ...plan.limits, segmentBytes: 1 } });
-    machine.world.runFor(2000);
-  }
-  assert.ok(!decodeBatches(readAll(machine, machine.reader(), 0)).some(({ producerId }) => producerId === 7));
-  log.close(true);
-  machine.restart();
-  machine.put(segmentPath(directory, 2, '.txnindex'), new Uint8Array(3));
-  assert.equal(machine.open(config, { cleanShutdown: true, recoveryPoint: 5 }).producers.firstUnstableOffset, 4);
-});
+for (const when of ['compaction', 'retention and compaction']) {
+  test(`rebuilding a transaction index does not reopen a transaction after ${when}`, () => {
+    const machine = new LogMachine(1);
+    const log = machine.open(config);
+    const write = (key: string, producerId = -1, isMarker = false): void => {
+      const offset = log.logEndOffset;
+      const record = { offset, key, value: 'value', timestamp: machine.clock.wallMs() };
+      const ofProducer =
+        producerId < 0 ? {} : { producerId, transaction: { isAborted: true }, baseSequence: 0, isMarker };
+      const batch = { ...plainBatch, ...ofProducer, baseOffset: offset, lastOffset: offset, records: [record] };
+      append(machine, log, [encodeModelBatch(batch)]);
+    };
+    write('a', 7);
+    write('b');
+    assert.equal(log.roll(), null);
+    write('', 7, true);
+    write('c');
+    assert.equal(log.roll(), null);
+    write('d', 8);
+    if (when !== 'compaction') assert.equal(machine.deleteOldest(log, 1), null);
+    for (let round = 0; round < 5; round++) {
+      log.producers.expire(Infinity, 0);
+      // The segments are not merged, so the snapshot between them stays.
+      const plan = planAll(machine, log, -1)!;
+      compact(machine, log, { ...plan, limits: { ...plan.limits, segmentBytes: 1 } });
+      machine.world.runFor(2000);
+    }
+    assert.ok(
+      !decodeBatches(readAll(machine, machine.reader(), log.logStartOffset)).some(({ producerId }) => producerId === 7),
+    );
+    log.close(true);
+    machine.restart();
+    machine.put(segmentPath(directory, 2, '.txnindex'), new Uint8Array(3));
+    assert.equal(machine.open(config, { cleanShutdown: true, recoveryPoint: 5 }).producers.firstUnstableOffset, 4);
+  });
+}
 
 test('messages of magic 0 and 1 are compacted one by one, also those in a compressed message', () => {
   for (const magic of [0, 1] as const) {
