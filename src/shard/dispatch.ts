@@ -108,6 +108,7 @@ export class Dispatcher {
       const isLogin = connection.login !== null && !connection.login.isComplete;
       const isProduce = !isLogin && length >= 2 && this.#arena.view.getInt16(place) === ApiKey.Produce;
       if (!connection.mayBegin(isProduce)) return;
+      if (isProduce && !connection.hasProduced && this.#waitsForQuota(connection, place, length)) return;
       if (isProduce && this.#router.isBackedUp) {
         this.#withoutCredit.add(connection);
         return;
@@ -136,6 +137,20 @@ export class Dispatcher {
       if (connection.hasMuchToSend) return this.#responses.send(connection);
     }
   };
+
+  /** Pauses a connection before its first Produce request, if its client is in debt. Returns whether it did. */
+  #waitsForQuota(connection: Connection, place: number, length: number): boolean {
+    const api = this.#requests;
+    connection.hasProduced = true;
+    // Requests that wait keep their memory, which other clients may need.
+    if (api.image.quotas.isEmpty || this.#arena.usedBytes > this.#arena.budgetBytes / 2) return false;
+    const reader = this.#reader.reset(this.#arena.view, this.#arena.bytes, place, place + length);
+    if (readRequestHeader(reader, this.#header) !== ErrorCode.NONE) return false;
+    const { clientIdStart, clientIdEnd } = this.#header;
+    const waitMs = api.quotas.firstProduceWaitMs({ session: connection.session, clientIdStart, clientIdEnd }, api);
+    if (waitMs > 0) this.#connections.throttle(connection, api.nowMs + waitMs);
+    return connection.isPausedFor(PAUSED_FOR_THROTTLE);
+  }
 
   #mayNeedHeap(connection: Connection, place: number, length: number): boolean {
     if (length <= SMALL_FRAME_BYTES || this.#isOfController(connection)) return false;

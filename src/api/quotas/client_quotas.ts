@@ -51,6 +51,14 @@ export class ClientQuotas {
     if (debtMs > 0) throttle(request, produced!, debtMs, host);
   }
 
+  /**
+   * Returns how long the first Produce request of a connection waits. Without that, a script that connects for each
+   * request would never pause, and run up hours of debt for all who share its quota.
+   */
+  firstProduceWaitMs(sender: Sender, host: ApiHost): number {
+    return Math.min(this.#accountOf(sender, host).produced?.debtMs(host.nowMs) ?? 0, FIRST_PRODUCE_WAIT_MS_MAX);
+  }
+
   /** Throttles the client of a request if it has used too much time. */
   checkTime(request: Request, host: ApiHost): void {
     const time = request.account?.time ?? null;
@@ -113,7 +121,7 @@ export class ClientQuotas {
     if (debtMs > 0) throttle(request, fetched, debtMs, host);
   }
 
-  #accountOf({ session, clientIdStart, clientIdEnd }: Request, { arenaBytes, kernels }: ApiHost): ClientAccount {
+  #accountOf({ session, clientIdStart, clientIdEnd }: Sender, { arenaBytes, kernels }: ApiHost): ClientAccount {
     const { version } = this.#quotas;
     const known = this.#accounts.get(session);
     if (known?.quotasVersion === version && known.hasClientId(arenaBytes, clientIdStart, clientIdEnd)) return known;
@@ -125,6 +133,8 @@ export class ClientQuotas {
     return account;
   }
 }
+
+type Sender = Pick<Request, 'session' | 'clientIdStart' | 'clientIdEnd'>;
 
 function throttle(request: Request, cause: QuotaMeter, throttleMs: number, host: ApiHost): void {
   cause.report(request.account!.fields, throttleMs, host.nowMs);
@@ -142,6 +152,8 @@ function mayActAsNode({ session }: Request, { authorizer }: ApiHost): boolean {
   return authorizer.wouldAllow(session, Operation.ClusterAction, Resource.Cluster, CLUSTER);
 }
 
+/** The client has not been told a throttle time yet. If its request timed out, it would send the records twice. */
+const FIRST_PRODUCE_WAIT_MS_MAX = 5000;
 /** A login has little time, and its principal is not known yet. */
 const LOGIN: ReadonlySet<number> = new Set([ApiKey.SaslHandshake, ApiKey.SaslAuthenticate]);
 /** What both clients and brokers ask of a broker. */

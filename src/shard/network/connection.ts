@@ -62,6 +62,8 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
   lastActivityMs: number;
   /** End of the current throttle time. */
   throttledUntilMs = 0;
+  /** True once a Produce request has had its turn under the quotas. */
+  hasProduced = false;
   /** True while the connection is in the shard's list of those with requests to begin. */
   queuedToRun = false;
   /** True while the connection is in the shard's list of those with responses to send. */

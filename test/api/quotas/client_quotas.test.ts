@@ -85,6 +85,9 @@ test('a long pause ends in time, and a connection that would be paused for days 
     const socket = shard.connect();
     socket.deliver(produceFrame(1, [HERE], 0, { bytes }));
     shard.settle();
+    // The first request of the second connection waits this long.
+    shard.nowMs += 5000;
+    shard.turn();
     return socket;
   });
   const states = [100_000, 100_000, 401_000].map((passedMs) => {

@@ -145,6 +145,27 @@ test('a consumer gains nothing by reconnecting, and those who share a quota take
   ]);
 });
 
+test('a producer that connects for each request gets its rate, and waits five seconds at most', () => {
+  const machine = withRecords(0);
+  const { world } = machine;
+  const produceOnce = (): number => {
+    const startMs = world.nowMs;
+    let isAnswered = false;
+    machine.connect().send(PRODUCE, RECORDS, () => (isAnswered = true), fail);
+    machine.runUntil(() => isAnswered);
+    return world.nowMs - startMs;
+  };
+  // Each request is worth a little more than two seconds. The burst covers five, and the last one is not paid for yet.
+  alter(machine, { user: null }, 'producer_byte_rate', 1000);
+  const tookMs = Array.from({ length: 10 }, produceOnce).reduce((sum, ms) => sum + ms);
+  ok(tookMs > 8000 && tookMs < 11_000, `${tookMs} ms`);
+  alter(machine, { user: null }, 'producer_byte_rate', 1);
+  deepEqual(
+    Array.from({ length: 2 }, () => Math.round(produceOnce() / 1000)),
+    [0, 5],
+  );
+});
+
 test('raising a quota ends the pause of a connection', () => {
   const machine = withRecords(0);
   alter(machine, { 'client-id': 'slow' }, 'producer_byte_rate', 1);
