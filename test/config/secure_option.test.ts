@@ -53,6 +53,11 @@ test('an administrator cannot become a node by changing a trust store at run tim
   match(withDynamicTls(resolveNode(SECURE).listeners[0]!.tls!, change) as string, /millrace.secure decides/);
 });
 
+test('a second secret needs a first one, because it would issue the certificates otherwise', () => {
+  const { errors } = resolveFile(`${SEEDS}millrace.secure=true\nmillrace.cluster.second.secret=${SECRET}`);
+  match(errors.join(), /second\.secret .* needs millrace\.cluster\.secret/);
+});
+
 test('a secret must look like 128 random bits', () => {
   const errorsWith = (secret: string): string =>
     resolveFile(`${SECURE}millrace.cluster.secret=${secret}`).errors.join();

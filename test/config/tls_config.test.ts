@@ -36,10 +36,18 @@ test('with SASL, only the key of the listener asks for certificates', () => {
   );
 });
 
+test('a listener that asks for certificates and has no trust store is warned of', () => {
+  const lines = `${LISTENERS}ssl.keystore.location=/node.jks\nlistener.name.a.ssl.client.auth=required\n`;
+  assert.match(resolveFile(lines).warnings.join(), /A accepts client certificates of every public authority/);
+  assert.deepEqual(resolveFile(`${lines}ssl.truststore.certificates=pem`).warnings, []);
+});
+
 test('configs that cannot protect as they say stop the start, and show no secret', () => {
   const cases: readonly (readonly [string, RegExp])[] = [
     [LISTENERS, /ssl\.keystore\.location \(not set\) must be set.*\(listener A\)/],
     [`${LISTENERS}ssl.keystore.key=hush`, /ssl\.keystore\.key = \*+ .* needs ssl\.keystore\.certificate\.chain/],
+    [`${LISTENERS}ssl.keystore.certificate.chain=hush`, /needs ssl\.keystore\.key/],
+    [`${FILE}ssl.keystore.key=hush\nssl.keystore.certificate.chain=hush`, /together with ssl\.keystore\.key/],
     [`${FILE}ssl.truststore.certificates=hush`, /must not be set together/],
     [`${FILE}ssl.truststore.location=\nssl.truststore.password=hush`, /needs ssl\.truststore\.location/],
     [`${FILE}ssl.keystore.type=PKCS11`, /must be one of JKS, PKCS12, PEM/],
@@ -80,6 +88,7 @@ test('a change at run time is checked against the present stores, and cannot rem
   const problem = (node: Record<string, string>) => dynamicTlsProblem(config, dynamic({}), dynamic(node), network);
   assert.equal(problem({ 'log.retention.ms': '5' }), null);
   assert.match(problem({ 'listener.name.a.ssl.truststore.location': '' })!, /must be set/);
+  assert.match(problem({ 'listener.name.a.ssl.client.auth': 'perhaps' })!, /ssl\.client\.auth must be one of/);
   assert.match(problem({ 'listener.name.b.ssl.key.password': 'x' })!, /listener B .*: it is bad/);
   assert.match(problem({ 'ssl.client.auth': 'required' })!, /listener A .*: it is bad/);
   const rules = checked.map(({ keepsSubject, keepsHosts, isBetweenNodes }) => [

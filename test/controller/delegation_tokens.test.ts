@@ -63,7 +63,7 @@ test('only the owner and the renewers can renew or end a token', () => {
   deepEqual([renew(1, 0n, 'bob'), expire(1, -1n, 'bob')], Array(2).fill('DELEGATION_TOKEN_OWNER_MISMATCH'));
   equal(renew(1, 0n, 'alice', 'guessed'), 'DELEGATION_TOKEN_NOT_FOUND');
   deepEqual([renew(1, 0n, 'carol'), expire(2, 10n, 'carol'), expire(3, -1n)], [301n, 12n, 3n]);
-  equal(renew(3, 0n), 'DELEGATION_TOKEN_NOT_FOUND');
+  deepEqual([renew(3, 0n), expire(3, -1n)], Array(2).fill('DELEGATION_TOKEN_NOT_FOUND'));
 });
 
 test('tokens of a former controller are found, and an unknown HMAC makes nobody look at all tokens again', (t) => {

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { clusterAuthority } from '../../../src/platform/tls/cluster_authority.ts';
 import { newKeyPair } from '../../../src/platform/tls/node_credentials.ts';
 import type { Authority } from '../../../src/port/authority.ts';
+import { JoinError } from '../../../src/protocol/schema/millrace/20001_join.ts';
 import type { IssueCertificateResponse } from '../../../src/protocol/schema/millrace/20010_issue_certificate.ts';
 import { Proofs } from '../../../src/seeds/joiner/proofs.ts';
 import { factsOfCertificateRequest, textOf } from '../../../src/seeds/joiner/proven_facts.ts';
@@ -76,6 +77,19 @@ test('a token gets no certificate if it is relayed, old or used, or for what a n
     match(errorMessage!, why);
     equal(certificate, '');
   }
+});
+
+test('nothing is issued without TLS, without the secret, or while the members may be out of date', async () => {
+  const issuer = { ports, authority: await clusterAuthority(['a']), image: new MembershipImage(), wallMs: 0 };
+  const request = { ...wishOf(4), tokenId: 't', certificate: '', proof: new Uint8Array(0), channelBinding: SESSION };
+  const errorCodes: number[] = [];
+  const answer = ({ errorCode }: IssueCertificateResponse): void => void errorCodes.push(errorCode);
+  issuer.image.putToken(token('t', { isSecure: true }));
+  issueCertificate(issuer, request, answer);
+  issueCertificate(issuer, { ...request, channelBinding: new Uint8Array(0) }, answer);
+  issueCertificate({ ...issuer, authority: null }, request, answer);
+  issueCertificate({ ...issuer, image: null }, request, answer);
+  deepEqual(errorCodes, [JoinError.NEEDS_PROOF, JoinError.NOT_SUPPORTED, JoinError.NOT_SUPPORTED, JoinError.BUSY]);
 });
 
 test('a member renews a certificate that has expired, also while the secret is changed', async () => {
