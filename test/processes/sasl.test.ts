@@ -62,6 +62,6 @@ test('clients log in as they do with Apache Kafka, and no password is logged', {
       await rejects(listTopics({ ...login, password: 'wrong-secret' }), /Authentication failed/);
     }
   });
-  match(broker.output, /a login has failed.*format-user.*the password is wrong/);
+  await broker.line(/a login has failed.*format-user.*SCRAM-SHA-512.*the password is wrong/);
   doesNotMatch(broker.output, /-secret/);
 });
