@@ -1,3 +1,4 @@
+import { isSameDigest } from '../base/same_digest.ts';
 import { visibleText } from '../base/visible_text.ts';
 import type { Address } from '../config/address.ts';
 import { signWith, type NodeCredentials } from '../platform/tls/node_credentials.ts';
@@ -12,7 +13,6 @@ import { keyOfToken, Proofs, Verifier } from '../seeds/joiner/proofs.ts';
 import {
   factsOfCertificate,
   factsOfCertificateRequest,
-  isSameProof,
   textOf,
   type ProofPorts,
 } from '../seeds/joiner/proven_facts.ts';
@@ -49,7 +49,7 @@ export function askWithToken(ports: ProofPorts, tls: TlsSettings, token: string)
       const response = await ask(request, proofs.sign(first.salt, binding, factsOfCertificateRequest(request)));
       if (response instanceof NoResponse || response.errorCode !== JoinError.NONE) return notIssued(response);
       const verifier = new Verifier(ports, proofs.verifierFor(first.salt));
-      if (isSameProof(response.proof, verifier.authenticate(binding, factsOfCertificate(response)))) return response;
+      if (isSameDigest(response.proof, verifier.authenticate(binding, factsOfCertificate(response)))) return response;
       return { why: 'does not prove that it knows the token', isRefusal: true };
     });
 }

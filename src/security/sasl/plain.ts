@@ -1,6 +1,7 @@
+import { isSameDigest } from '../../base/same_digest.ts';
 import type { MechanismConfig } from '../../config/sasl_config.ts';
 import type { ClientExchange, ServerExchange, ServerStep } from './mechanism.ts';
-import { isSameDigest, textOf, type SaslTools } from './tools.ts';
+import { textOf, type SaslTools } from './tools.ts';
 
 /**
  * The server of PLAIN (RFC 4616). The client sends one token, `authorization id NUL user NUL password`. The users are the

@@ -1,9 +1,10 @@
 import { encodeBase64 } from '../../base/base64.ts';
+import { isSameDigest } from '../../base/same_digest.ts';
 import { usesDelegationToken, type MechanismConfig } from '../../config/sasl_config.ts';
 import { scramKeys, type ScramKeys, type ScramMechanism } from '../scram_credential.ts';
 import type { ClientExchange, ClientStep } from './mechanism.ts';
 import { escapeName, newNonce, parseServerFinal, parseServerFirst, TOKEN_EXTENSION, xor } from './scram_messages.ts';
-import { isSameDigest, textOf, type SaslTools } from './tools.ts';
+import { textOf, type SaslTools } from './tools.ts';
 
 /**
  * The client of SCRAM (RFC 5802), with the options `username`, `password` and `tokenauth`. It succeeds only if the server

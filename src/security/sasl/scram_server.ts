@@ -1,10 +1,11 @@
 import { encodeBase64 } from '../../base/base64.ts';
+import { isSameDigest } from '../../base/same_digest.ts';
 import type { MechanismConfig } from '../../config/sasl_config.ts';
 import type { ScramMechanism } from '../scram_credential.ts';
 import type { LoginFailure, ServerExchange, ServerStep } from './mechanism.ts';
 import { ScramAccounts } from './scram_accounts.ts';
 import { newNonce, parseClientFinal, parseClientFirst, xor, type ClientFirst } from './scram_messages.ts';
-import { isSameDigest, textOf, type ServerTools } from './tools.ts';
+import { textOf, type ServerTools } from './tools.ts';
 
 /** The server of SCRAM (RFC 5802), for users and for delegation tokens (KIP-48). */
 export function scramServer(

@@ -32,10 +32,3 @@ export interface ServerTools extends SaslTools {
 export function textOf({ kernels }: SaslTools, token: Uint8Array): string {
   return kernels.decodeText(token, 0, token.length);
 }
-
-/** Compares two digests in a time that does not depend on where they differ. */
-export function isSameDigest(one: Uint8Array, other: Uint8Array): boolean {
-  let difference = one.length ^ other.length;
-  for (let at = 0; at < one.length; at++) difference |= one[at]! ^ (other[at] ?? 0);
-  return difference === 0;
-}

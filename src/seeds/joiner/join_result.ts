@@ -1,8 +1,8 @@
+import { isSameDigest } from '../../base/same_digest.ts';
 import type { JoinRequest, JoinResponse } from '../../protocol/schema/millrace/20001_join.ts';
 import type { Membership } from './membership.ts';
 import { problemOf } from './membership_checks.ts';
 import type { Proofs } from './proofs.ts';
-import { isSameProof } from './proven_facts.ts';
 
 /**
  * Checks the join result in a Join response. Returns the membership to store, or why the result cannot be used. One
@@ -13,7 +13,7 @@ import { isSameProof } from './proven_facts.ts';
 export function membershipOf(request: JoinRequest, response: JoinResponse, proofs: Proofs | null): Membership | string {
   const { grant: result, proof } = response;
   if (result === null) return 'it has no join result';
-  if (proofs !== null && !isSameProof(proofs.ofResult(request, result), proof)) {
+  if (proofs !== null && !isSameDigest(proofs.ofResult(request, result), proof)) {
     return 'the cluster does not prove that it has the same secret';
   }
   const { clusterId, nodeId, topologyVersion, peers, groups } = result;

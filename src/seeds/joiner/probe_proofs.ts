@@ -1,6 +1,7 @@
+import { isSameDigest } from '../../base/same_digest.ts';
 import { SecretCheck, type ProbeRequest, type ProbeResponse } from '../../protocol/schema/millrace/20000_probe.ts';
 import type { Proofs } from './proofs.ts';
-import { factsOfProbe, isSameProof, textOf, type UnsignedProbeResponse, type ProofPorts } from './proven_facts.ts';
+import { factsOfProbe, textOf, type UnsignedProbeResponse, type ProofPorts } from './proven_facts.ts';
 
 /** How the secret of a probed node compares with this node's. */
 export type SecretFinding =
@@ -61,7 +62,7 @@ export class ProbeProofs {
       return told(SecretCheck.UNPROVEN, this.answersUnsalted ? proofs.unsalted.ofProbe(request, response) : NO_PROOF);
     }
     if (!proofs.knows(request.instanceId) && !this.#takeSalt(nowMs)) return told(SecretCheck.POSTPONED);
-    if (!isSameProof(request.proof, this.#digest(request, ['ask']))) return told(SecretCheck.UNPROVEN);
+    if (!isSameDigest(request.proof, this.#digest(request, ['ask']))) return told(SecretCheck.UNPROVEN);
     return told(SecretCheck.PROVEN, this.#digest(request, ['answer', ...factsOfProbe(request, response)]));
   }
 
@@ -72,8 +73,8 @@ export class ProbeProofs {
     if (this.#proofs === null) return hasSecret ? 'only there' : 'same';
     if (!hasSecret) return 'only here';
     if (secretCheck === SecretCheck.POSTPONED) return 'postponed';
-    if (isSameProof(proof, this.#digest(request, ['answer', ...factsOfProbe(request, response)]))) return 'same';
-    return isSameProof(proof, this.#proofs.unsalted.ofProbe(request, response)) ? 'same, unsalted' : 'other';
+    if (isSameDigest(proof, this.#digest(request, ['answer', ...factsOfProbe(request, response)]))) return 'same';
+    return isSameDigest(proof, this.#proofs.unsalted.ofProbe(request, response)) ? 'same, unsalted' : 'other';
   }
 
   #takeSalt(nowMs: number): boolean {

@@ -72,11 +72,3 @@ export function factsOfResult({ instanceId }: Pick<JoinRequest, 'instanceId'>, r
 export function textOf({ encodeText }: ProofPorts, challenge: Uint8Array, facts: readonly unknown[]): Uint8Array {
   return encodeText(JSON.stringify([[...challenge], ...facts]));
 }
-
-/** Compares two proofs in constant time, so that timing does not reveal how many bytes match. */
-export function isSameProof(a: Uint8Array, b: Uint8Array): boolean {
-  if (a.length !== b.length) return false;
-  let difference = 0;
-  for (let at = 0; at < a.length; at++) difference |= a[at]! ^ b[at]!;
-  return difference === 0;
-}

@@ -2,13 +2,13 @@
  * The proofs of an older Millrace. They work like SCRAM (RFC 5802), but with the same salt in all clusters. Anybody who
  * has the verifier and sees one proof can forge others, so a node sends them only to peers that support no other kind.
  */
+import { isSameDigest } from '../../base/same_digest.ts';
 import type { ProbeRequest } from '../../protocol/schema/millrace/20000_probe.ts';
 import type { JoinRequest } from '../../protocol/schema/millrace/20001_join.ts';
 import {
   factsOfResult,
   factsOfJoin,
   factsOfProbe,
-  isSameProof,
   textOf,
   type JoinResult,
   type UnsignedProbeResponse,
@@ -58,7 +58,7 @@ export class UnsaltedVerifier {
   isProven(request: JoinRequest): boolean {
     if (request.proof.length !== DIGEST_BYTES) return false;
     const joinKey = this.cover(request, request.proof);
-    return isSameProof(this.#ports.digests.hash('sha256', joinKey), this.#joinDigest);
+    return isSameDigest(this.#ports.digests.hash('sha256', joinKey), this.#joinDigest);
   }
 
   /**

@@ -1,5 +1,5 @@
+import { isSameDigest } from '../../base/same_digest.ts';
 import type { Proofs, StoredVerifier } from '../joiner/proofs.ts';
-import { isSameProof } from '../joiner/proven_facts.ts';
 import { metadataRecord } from '../../metadata/metadata_record.ts';
 import type { MetadataRecord } from '../../metadata/records.ts';
 import { clusterSecretRecord } from '../../protocol/schema/millrace/records/cluster_secret_record.ts';
@@ -49,13 +49,13 @@ export class ClusterSecret {
     const own = this.verifier(image)!;
     // The weaker, unsalted verifier is never added to the log. If the log already has it for this secret, it stays,
     // because a leader that runs an older Millrace can check no other proofs.
-    const isKept = stored !== null && isSameProof(stored.verifier, own.verifier);
+    const isKept = stored !== null && isSameDigest(stored.verifier, own.verifier);
     return [metadataRecord(clusterSecretRecord, 0, { ...own, verifier: isKept ? own.verifier : new Uint8Array() })];
   }
 
   #isOwn(own: Proofs, stored: StoredVerifier): boolean {
     if (stored !== this.#confirmed && stored.salt !== '') {
-      if (isSameProof(own.verifierFor(stored.salt).saltedVerifier, stored.saltedVerifier)) this.#confirmed = stored;
+      if (isSameDigest(own.verifierFor(stored.salt).saltedVerifier, stored.saltedVerifier)) this.#confirmed = stored;
     }
     return stored === this.#confirmed;
   }

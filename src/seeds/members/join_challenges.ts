@@ -1,4 +1,5 @@
-import { isSameProof, type ProofPorts } from '../joiner/proven_facts.ts';
+import { isSameDigest } from '../../base/same_digest.ts';
+import type { ProofPorts } from '../joiner/proven_facts.ts';
 import type { Entropy } from '../../port/entropy.ts';
 
 /**
@@ -34,7 +35,7 @@ export class JoinChallenges {
 
   stateOf(challenge: Uint8Array, nowMs: number): ChallengeState {
     if (challenge.length !== SIGNATURE_AT + SIGNATURE_BYTES) return 'unknown';
-    if (!isSameProof(challenge.subarray(SIGNATURE_AT), this.#signatureOf(challenge))) return 'unknown';
+    if (!isSameDigest(challenge.subarray(SIGNATURE_AT), this.#signatureOf(challenge))) return 'unknown';
     if (this.#used.has(challenge.join())) return 'replayed';
     const view = new DataView(challenge.buffer, challenge.byteOffset);
     return nowMs > view.getFloat64(0) + VALID_MS ? 'expired' : 'valid';

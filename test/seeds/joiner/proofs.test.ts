@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { isSameDigest } from '../../../src/base/same_digest.ts';
 import { keyOfSecret, keyOfToken, Proofs, Verifier } from '../../../src/seeds/joiner/proofs.ts';
-import { isSameProof, type JoinResult } from '../../../src/seeds/joiner/proven_facts.ts';
+import type { JoinResult } from '../../../src/seeds/joiner/proven_facts.ts';
 import { UnsaltedVerifier } from '../../../src/seeds/joiner/unsalted_proofs.ts';
 import { createDigests } from '../../../src/platform/digests.ts';
 import type { JoinRequest } from '../../../src/protocol/schema/millrace/20001_join.ts';
@@ -33,7 +34,7 @@ const grant: JoinResult = {
 
 test('a proof is good for one secret, one cluster, one address and one challenge', () => {
   const proof = proofs.ofJoin(request);
-  assert.ok(isSameProof(proof, new Proofs(ports, keyOfSecret(ports, 'secret')).ofJoin({ ...request })));
+  assert.ok(isSameDigest(proof, new Proofs(ports, keyOfSecret(ports, 'secret')).ofJoin({ ...request })));
   const others = [
     new Proofs(ports, keyOfSecret(ports, 'Secret')).ofJoin(request),
     new Proofs(ports, keyOfToken(ports, 'secret')).ofJoin(request),
@@ -44,8 +45,8 @@ test('a proof is good for one secret, one cluster, one address and one challenge
     proofs.ofJoin({ ...request, salt: 'pepper' }),
     proofs.ofResult(request, grant),
   ];
-  for (const other of others) assert.ok(!isSameProof(proof, other));
-  assert.ok(!isSameProof(proof, proof.subarray(1)));
+  for (const other of others) assert.ok(!isSameDigest(proof, other));
+  assert.ok(!isSameDigest(proof, proof.subarray(1)));
 });
 
 test('the proof of a join result covers all of it, and the process that asked for it', () => {
@@ -57,7 +58,7 @@ test('the proof of a join result covers all of it, and the process that asked fo
     proofs.ofResult(request, { ...grant, peers: [] }),
     proofs.ofResult(request, { ...grant, groups: [{ ...grant.groups[0]!, topicId: 'AAAAAAAAAAAAAAAAAAAABA' }] }),
   ];
-  for (const other of others) assert.ok(!isSameProof(proof, other));
+  for (const other of others) assert.ok(!isSameDigest(proof, other));
 });
 
 for (const salt of ['salt', '']) {

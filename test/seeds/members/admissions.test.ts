@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
+import { isSameDigest } from '../../../src/base/same_digest.ts';
 import { keyOfSecret, Proofs } from '../../../src/seeds/joiner/proofs.ts';
-import { isSameProof } from '../../../src/seeds/joiner/proven_facts.ts';
 import { metadataRecord } from '../../../src/metadata/metadata_record.ts';
 import { JoinError } from '../../../src/protocol/schema/millrace/20001_join.ts';
 import { MemberState } from '../../../src/protocol/schema/millrace/20003_topology_update.ts';
@@ -30,7 +30,7 @@ suite('joining', () => {
         { topicName: '__millrace_cluster', topicId: directory(2), partition: 0, role: 0 },
       ],
     });
-    assert.ok(isSameProof(proof, new Proofs(ports, SECRET_KEY).ofResult(request, grant)));
+    assert.ok(isSameDigest(proof, new Proofs(ports, SECRET_KEY).ofResult(request, grant)));
     assert.equal(world.join(candidate(3)).grant?.nodeId, 3);
     const broker = world.join(candidate(4, { isController: false })).grant!;
     assert.deepEqual(
