@@ -26,7 +26,9 @@ export function unsignedJwt(claims: JsonObject, text: TextCoding): string {
 /** Returns the user that a token names, or null. */
 export function subjectOf(claims: JsonObject, rules: ClaimRules): string | null {
   const subject = claims[rules.subjectClaim];
-  return (typeof subject === 'string' && subject.trim()) || null;
+  if (typeof subject !== 'string') return null;
+  // As in Kafka. `trim` would also drop the spaces of Unicode, and so turn the name of one user into that of another.
+  return /[^\0- ](?:[^]*[^\0- ])?/.exec(subject)?.[0] ?? null;
 }
 
 /** Returns the wall time in a claim, which counts seconds. Null if the claim is missing, or no time. */
