@@ -110,6 +110,9 @@ export class TlsContext {
     // Node's server does not pass on `allowPartialTrustChain`. If this field goes away, only roots are trusted.
     Object.assign(server, { _sharedCreds: this.#context });
     server.on('secureConnection', (stream) => {
+      // Node reads on behind the handshake, even if the client is refused. In early versions of Node 24, a damaged record
+      // there would end the thread.
+      stream.on('error', () => {});
       const events = this.#eventsOf(stream);
       if (events === undefined) return void stream.destroy();
       stream.allowHalfOpen = true;
