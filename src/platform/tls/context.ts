@@ -5,6 +5,7 @@ import type { TlsSettings } from '../../port/tls.ts';
 import { lateCrypto, lateTls } from '../late_modules.ts';
 import { pinOf, provenPart } from './chains.ts';
 import { protocolOptions } from './cipher_suites.ts';
+import { isForHost } from './host_names.ts';
 import { describeFailure, describeRejection } from './reasons.ts';
 import type { KeyEntry } from './store.ts';
 import { readKeys, readTrusted } from './stores.ts';
@@ -147,7 +148,7 @@ export class TlsContext {
       return "the server's certificate is not valid, or does not lead to a pinned key";
     }
     const certificate = stream.getPeerCertificate();
-    if (!checksHostName || lateTls().checkServerIdentity(host, certificate) === undefined) return null;
+    if (!checksHostName || isForHost(certificate, host, trust !== null)) return null;
     const names = certificate.subjectaltname ?? subjectOf(certificate.raw);
     return `the server's certificate is for ${names}, not for ${host}; use one of its names, or turn the check off with an empty ssl.endpoint.identification.algorithm`;
   }

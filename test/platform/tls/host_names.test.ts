@@ -1,0 +1,17 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { PeerCertificate } from 'node:tls';
+import { isForHost } from '../../../src/platform/tls/host_names.ts';
+
+const isFor = (subjectaltname: string, host: string, hasTrustStore = true): boolean =>
+  isForHost({ subject: {}, subjectaltname } as PeerCertificate, host, hasTrustStore);
+
+test('the names of containers are matched as in Java', () => {
+  assert.ok(isFor('DNS:other, DNS:*.Kafka', 'kafka-0.kafka'));
+  assert.ok(isFor('DNS:123456789012', '123456789012', false));
+  assert.ok(isFor('DNS:*.kafka.svc', 'a.kafka.svc', false));
+  for (const host of ['kafka', 'a.b.kafka', '.kafka', 'a.kafka2']) assert.ok(!isFor('DNS:*.kafka', host), host);
+  assert.ok(!isFor('DNS:*.com', 'example.com', false));
+  assert.ok(!isFor('DNS:*', 'kafka'));
+  assert.ok(!isFor('DNS:127.0.0.1, DNS:*.0.0.1', '127.0.0.1'));
+});
