@@ -197,12 +197,17 @@ export class JoiningPhase {
 
 /**
  * Returns the listener at which other nodes reach this one during its join: its first controller listener, or else
- * the one for brokers. Other nodes have a link to no other.
+ * the one for brokers. Other nodes have a link to no other. But a link in plain text fits every controller listener in
+ * plain text, so the seeds may name the port of any of these.
  */
-export function listenerForNodes({ listeners, interBrokerListener }: NodeConfig): ListenerConfig {
-  return (
-    listeners.find(({ isController }) => isController) ?? listeners.find(({ name }) => name === interBrokerListener)!
-  );
+export function listenerForNodes({ listeners, interBrokerListener, joining }: NodeConfig): ListenerConfig {
+  const ofControllers = listeners.filter(({ isController }) => isController);
+  const [first] = ofControllers;
+  if (first === undefined) return listeners.find(({ name }) => name === interBrokerListener)!;
+  const isPlainSeed = (listener: ListenerConfig): boolean =>
+    [first, listener].every(({ securityProtocol }) => securityProtocol === 'PLAINTEXT') &&
+    joining!.seeds.some(({ port }) => port === (listener.advertised ?? listener).port);
+  return ofControllers.find(isPlainSeed) ?? first;
 }
 
 function reasonOf({ failure, why, cause }: PeerFailure): string {

@@ -188,3 +188,17 @@ test('a node that is only formatted waits for its cluster, and neither forms one
     ok(!world.runUntil(() => all.some(({ start, failure }) => start !== null || failure !== null), 60_000));
   }
 });
+
+test('the seeds may name the port of any controller listener in plain text', () => {
+  for (const names of ['ONE,TWO', 'TWO,ONE']) {
+    const { world, all } = machines('a', 'b');
+    const listeners = 'listeners=PLAINTEXT://:9092,ONE://:9093,TWO://:9095';
+    const protocols = 'listener.security.protocol.map=PLAINTEXT:PLAINTEXT,ONE:PLAINTEXT,TWO:PLAINTEXT';
+    for (const machine of all)
+      machine.begin(`${SEEDS}\n${listeners}\n${protocols}\ncontroller.listener.names=${names}`);
+    ok(
+      world.runUntil(() => all[0]!.start !== null, 10_000),
+      names,
+    );
+  }
+});
