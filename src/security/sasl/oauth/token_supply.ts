@@ -9,10 +9,13 @@ type Taker = (token: string | OAuthFailure) => void;
 
 /** However often servers refuse its tokens, a thread asks for a new one only after this time. */
 const REFUSED_TOKEN_MS = 5_000;
+/** How long logins wait for a new token if the old one is still valid. A request for a vote times out after two seconds. */
+const PATIENCE_MS = 500;
 
 /**
  * Gives tokens to all logins of one thread with one config. A token of an issuer is shared, and replaced by the first
- * login that finds it old. So nothing runs between logins. If the issuer is away, the old token serves until it expires.
+ * login that finds it old. So nothing runs between logins. If the issuer is away or hangs, the old token serves until
+ * it expires.
  */
 export class TokenSupply {
   readonly #source: OAuthClientConfig['source'];
@@ -23,6 +26,7 @@ export class TokenSupply {
   #expiresMs = -Infinity;
   #nextRequestMs = -Infinity;
   #failures = 0;
+  #request: 'none' | 'under way' | 'overdue' = 'none';
   /** Who waits for the request that is under way. */
   #waiting: Taker[] = [];
 
@@ -41,17 +45,38 @@ export class TokenSupply {
       return done(unsignedJwt({ ...source.claims, iat, exp: iat + source.lifetimeSeconds }, kernels));
     }
     if (clock.monotonicMs() < this.#nextRequestMs) return done(this.#current);
-    if (this.#waiting.push(done) > 1) return;
-    requestToken(source, this.#ports, (outcome) => {
-      this.#take(source, outcome);
-      for (const taker of this.#waiting.splice(0)) taker(this.#current);
-    });
+    if (this.#request === 'overdue' && this.#isValid) return done(this.#current);
+    this.#waiting.push(done);
+    if (this.#request === 'none') this.#ask(source);
   }
 
   /** Replaces a token early. Its issuer may have withdrawn the key. */
   noteRefusal(token: string): void {
     if (token !== this.#current || this.#failures > 0) return;
     this.#nextRequestMs = Math.min(this.#nextRequestMs, this.#receivedMs + REFUSED_TOKEN_MS);
+  }
+
+  get #isValid(): boolean {
+    return this.#ports.clock.monotonicMs() < this.#expiresMs;
+  }
+
+  #ask(source: EndpointSource): void {
+    this.#request = 'under way';
+    const overdue = (): void => {
+      this.#request = 'overdue';
+      if (this.#isValid) this.#serve();
+    };
+    const timer = this.#isValid ? this.#ports.clock.schedule(PATIENCE_MS, overdue) : null;
+    requestToken(source, this.#ports, (outcome) => {
+      timer?.cancel();
+      this.#request = 'none';
+      this.#take(source, outcome);
+      this.#serve();
+    });
+  }
+
+  #serve(): void {
+    for (const taker of this.#waiting.splice(0)) taker(this.#current);
   }
 
   #take({ refresh, backoff }: EndpointSource, outcome: IssuedToken | OAuthFailure): void {

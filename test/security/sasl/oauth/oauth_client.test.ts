@@ -60,6 +60,25 @@ test('while the issuer is away a token serves until it expires, and requests kee
   assert.equal(await login(), 'User:node');
 });
 
+test('a login does not wait for an issuer that hangs while the old token is valid', async () => {
+  await using issuer = await Issuer.start();
+  const thread = new Thread();
+  const client = oauthClient(mechanism('OAUTHBEARER', issuer.clientConfigs('node')), thread.tools);
+  const first = await clientStep(client(), null);
+  issuer.respond = () => {};
+  const steps: unknown[] = [];
+  const begin = (): void => client().step(null, (step) => steps.push(step));
+  thread.clock.advance(3_500_000);
+  begin();
+  assert.deepEqual(steps, []);
+  thread.clock.advance(500);
+  begin();
+  assert.deepEqual(steps, [first, first]);
+  thread.clock.advance(100_000);
+  begin();
+  assert.equal(steps.length, 2, 'an expired token is not used');
+});
+
 test('a token that a server refuses is replaced early', async () => {
   await using issuer = await Issuer.start();
   const thread = new Thread();
