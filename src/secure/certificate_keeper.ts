@@ -2,7 +2,7 @@ import { addressText } from '../config/address.ts';
 import type { NodeConfig } from '../config/node_config.ts';
 import type { ControlPorts } from '../control/control_ports.ts';
 import { clusterAuthority } from '../platform/tls/cluster_authority.ts';
-import { newKeyPair, type CertificateFiles } from '../platform/tls/node_credentials.ts';
+import { newKeyPair, shareAuthority, type CertificateFiles } from '../platform/tls/node_credentials.ts';
 import type { Authority } from '../port/authority.ts';
 import type { Timer } from '../port/clock.ts';
 import { CERTIFICATE_MS, JOINING_CERTIFICATE_MS } from '../seeds/members/certificate_requests.ts';
@@ -60,6 +60,10 @@ export class CertificateKeeper {
     if (this.authority === null && token === null && this.#files.read() === null) return NO_MEANS;
     const mixed = facts.isFormatted && !this.#files.exist ? await plainPeersProblem(facts.controllers) : null;
     if (mixed !== null) return mixed;
+    const former = this.#files.read()?.trusted;
+    if (this.authority !== null && former !== undefined && !shareAuthority(former, this.authority.trusted)) {
+      log.warn(OTHER_SECRET);
+    }
     // The node does not wait for a renewal that it can do without: the cluster may need its vote before anybody can issue.
     if (this.authority === null && this.#leftMs > LEFT_MS_MIN) return this.#renewIn(0, 0);
 
@@ -168,6 +172,9 @@ const LEFT_MS_MIN = 600_000;
 const CHECK_MS = 60_000;
 const RETRY_MS = 1000;
 const RETRY_MS_MAX = 60_000;
+const OTHER_SECRET =
+  'millrace.cluster.secret has changed since the last start, so this node has another certificate authority. If that is a ' +
+  "mistake, start it with the former secret. Otherwise give all nodes the new secret, and all clients what 'millrace ca show' prints.";
 const NO_MEANS =
   'With millrace.secure, a node that has no certificate yet needs millrace.cluster.secret. A new node can have ' +
   'millrace.join.token instead.';

@@ -21,7 +21,9 @@ const DAY_MS = 86_400_000;
 /** A node whose timers fire when the test says so. */
 function setUp(t: TestContext, lines: string) {
   const directory = scratchDirectory(t);
-  const config = resolveNode(`millrace.secure=true\nlog.dirs=${directory}\n${lines}`);
+  const configWith = (more: string) => resolveNode(`millrace.secure=true\nlog.dirs=${directory}\n${lines}\n${more}`);
+  const config = configWith('');
+  const warnings: string[] = [];
   const delays: number[] = [];
   let due = (): void => {};
   let scheduled = (): void => {};
@@ -37,7 +39,7 @@ function setUp(t: TestContext, lines: string) {
     disk: createDisk(diskOptions(config, allocatePoolBudget(16, 1))),
     entropy: createEntropy(),
     kernels,
-    log: { info() {}, warn() {}, error() {} },
+    log: { info() {}, warn: (message: string) => void warnings.push(message), error() {} },
   };
   /** Fires the timer, and waits until the next one is set. */
   const fire = (): Promise<void> =>
@@ -54,8 +56,8 @@ function setUp(t: TestContext, lines: string) {
     await fire();
     await fire();
   };
-  const start = () => CertificateKeeper.start(ports, config);
-  return { directory, files: certificateFilesIn(directory), delays, fire, moveClock, renewAfter, start };
+  const start = (more = '') => CertificateKeeper.start(ports, configWith(more));
+  return { directory, files: certificateFilesIn(directory), delays, fire, moveClock, renewAfter, start, warnings };
 }
 
 test('a node with the secret gets a new key each day, keeps its authority, and tries again after a failure', async (t) => {
@@ -92,6 +94,17 @@ test('a node that has started with a wrong clock has valid certificates once the
     await renewAfter(days * DAY_MS);
     deepEqual(areValid(), [true, true]);
   }
+});
+
+test('a start with another secret warns, unless the secret is changed in three rounds', async (t) => {
+  const { start, warnings } = setUp(t, 'millrace.seeds=127.0.0.1:9093');
+  const [old, next] = ['9f86d081884c7d659a2feaa0c55ad015', '2c26b46b68ffc68ff99b453c1d304134'];
+  const first = (secret: string): string => `millrace.cluster.secret=${secret}`;
+  const both = (one: string, other: string): string => `${first(one)}\nmillrace.cluster.second.secret=${other}`;
+  for (const round of [first(old), both(old, next), both(next, old), first(next)]) await start(round);
+  equal(warnings.length, 0);
+  await start(first(old));
+  match(warnings.join(), /secret has changed .* 'millrace ca show'/);
 });
 
 test('a node without secret, token and certificate does not start', async (t) => {

@@ -83,6 +83,11 @@ export function certificatesIn(pem: string): X509Certificate[] {
   return pem.split(/(?=-----BEGIN)/).map((one) => new X509Certificate(one));
 }
 
+/** Whether two lists of certificates in PEM have a key in common. */
+export function shareAuthority(one: string, other: string): boolean {
+  return certificatesIn(one).some((authority) => pinsOf(other).includes(pinOf(authority)));
+}
+
 function pinsOf(pem: string): string {
   return certificatesIn(pem).map(pinOf).join();
 }
