@@ -69,7 +69,9 @@ export function resolveConfig(sources: ConfigSources): ResolvedConfig {
   for (const entry of written.values()) {
     const key = findNodeKey(entry.name);
     const ofListener = readListenerKey(entry.name);
-    if (key !== null) {
+    if (key !== null && isHarmlessMistake(key, entry, written)) {
+      withoutEffect.push(entry.name);
+    } else if (key !== null) {
       const setting = readSetting(key, entry, findings);
       if (setting !== null) settings.set(key.name, setting);
       if (key.effect === null) withoutEffect.push(entry.name);
@@ -199,6 +201,12 @@ function putSecretsIn(
   if (!(text instanceof InvalidValue)) return { ...entry, text, isSecret: text !== entry.text };
   findings.errors.push(`${entry.name} (${entry.origin.place}) ${text.requirement}`);
   return null;
+}
+
+/** Whether the entry has an invalid value that only an authorizer would read, and there is none. Kafka starts with it too. */
+function isHarmlessMistake(key: ConfigKey, { text }: ConfigEntry, written: ReadonlyMap<string, ConfigEntry>): boolean {
+  const isUnread = key.name === 'allow.everyone.if.no.acl.found' && !written.get('authorizer.class.name')?.text.trim();
+  return isUnread && parseConfigValue(key, text) instanceof InvalidValue;
 }
 
 function defaultValue(key: ConfigKey): StoredConfig['value'] {

@@ -66,3 +66,11 @@ test('the id of a delegation token is not taken for the principal of a node', ()
   const { errors, warnings } = resolve(...byToken, 'super.users=User:owner;User:ANONYMOUS');
   deepEqual([errors, warnings], [[], []]);
 });
+
+test('an invalid allow.everyone.if.no.acl.found stops only a node that has an authorizer', () => {
+  for (const line of ['allow.everyone.if.no.acl.found=', 'allow.everyone.if.no.acl.found=yes']) {
+    equal(errorsOf(line), '');
+    match(warningsOf(line), /no effect in Millrace: allow.everyone/);
+    match(errorsOf(AUTHORIZER, line), /must be true or false/);
+  }
+});
