@@ -48,7 +48,7 @@ export class ScramAccounts {
     const users = this.#tools.users();
     const credential = users === null ? this.#node(name) : users.scram.of(this.#mechanism.type, name);
     if (credential === undefined) {
-      if (users === null) return 'the users are not loaded yet';
+      if (users === null) return NOT_LOADED;
       return users.scram.first(this.#mechanism.type) ? 'the user does not exist, or not for this mechanism' : NO_USERS;
     }
     if (credential.iterations < this.#mechanism.iterationsMin) return "the user's credential has too few iterations";
@@ -114,6 +114,7 @@ export class ScramAccounts {
   }
 }
 
+const NOT_LOADED = 'the users are not loaded yet, so this node accepts only the user in its own login module';
 const NO_USERS =
   'the cluster has no user for this mechanism; create one with kafka-configs.sh on a listener without SCRAM, or ' +
   'for a new cluster with millrace format --add-scram';
