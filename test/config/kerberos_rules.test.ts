@@ -14,6 +14,7 @@ test('the first rule that applies names the user', () => {
     ['RULE:[1:$1@$0](.*@AWAY)s/@.*///L', 'Alice@AWAY', 'alice'],
     ['RULE:[1:$1@$0](.*@AWAY)s/@.*//', 'alice@AWAY.EVIL', null],
     ['RULE:[2:$1](a.*),DEFAULT', 'alice@HOME', 'alice'],
+    ['RULE:[1:$1]', 'alice/admin@HOME', null],
     ['RULE:[2:$2.$1]/U', 'a/b@AWAY', 'B.A'],
     ['RULE:[1:$1]s/a/o/', 'banana@HOME', 'bonana'],
     ['RULE:[1:$1]s/a/o/g', 'banana@HOME', 'bonono'],

@@ -74,6 +74,12 @@ test('an ACL with a prefix of one letter and the operation All applies, whether 
   equal(authorizer.allows(session, Read, Topic, 'orders'), false);
 });
 
+test('an operation that only a newer node knows is not taken for a known one', () => {
+  const { authorizer, add } = setUp();
+  for (const operation of [32 + Read, Read - 32]) add({ operation });
+  equal(authorizer.allows(alice(), Read, Topic, 'orders'), false);
+});
+
 test('removing an ACL leaves the others of its resource in force', () => {
   const { authorizer, image, add } = setUp();
   add({ resourceName: '*', operation: All });

@@ -73,6 +73,7 @@ test('forged, expired and confused tokens are refused', async () => {
     [key.token({ exp: `${now() + 100}` }), /claim exp/],
     [key.token({ iat: undefined }), /claim iat/],
     [key.token({ nbf: now() + 3000 }), /not valid yet/],
+    [key.token({ iat: now() + 9000 }), /before it was issued/],
     [key.token({ iss: 'other' }), /issuer/],
     [key.token({ iss: undefined }), /issuer/],
     [key.token({ aud: 'kafka2' }), /audience/],
