@@ -102,8 +102,9 @@ test('a client cannot act as another user', async () => {
   const begin = await listen(shared.listenerConfigs);
   assert.match(await outcome(begin, key.token(), 'n,a=admin,'), /authorization id/);
   assert.equal(await outcome(begin, key.token({ sub: ' a b\t' })), 'User:a b');
-  for (const sub of ['admin\u00a0', '\ufeffadmin'])
+  for (const sub of ['admin\u00a0', '\ufeffadmin']) {
     assert.equal(await outcome(begin, key.token({ sub })), `User:${sub}`);
+  }
   assert.equal(await outcome(begin, key.token({ sub: 'a,b' }), 'n,a=a=2Cb,'), 'User:a,b');
 });
 
