@@ -314,7 +314,7 @@ export class Connections {
   }
 
   closed(connection: Connection, tlsFailure?: string): void {
-    if (tlsFailure !== undefined) this.#host.certificates.failed(connection, null, tlsFailure);
+    if (tlsFailure !== undefined) this.#host.certificates.failed(connection, tlsFailure);
     connection.isOpen = false;
     if (!this.#open.delete(connection.id)) return;
     this.#logins.leave(connection);

@@ -1,8 +1,7 @@
 import { ZERO_UUID } from '../../../base/uuid.ts';
 import type { ListenerConfig, NodeConfig } from '../../../config/node_config.ts';
-import { userOfSubject } from '../../../config/principal_rules.ts';
 import type { Listener, Socket } from '../../../port/network.ts';
-import { TLS_FAILED, type TlsSession } from '../../../port/tls.ts';
+import { TLS_FAILED } from '../../../port/tls.ts';
 import { ApiKey, apiOf } from '../../../protocol/api_keys.ts';
 import { codecOf } from '../../../protocol/codec.ts';
 import { ErrorCode } from '../../../protocol/errors.ts';
@@ -21,10 +20,11 @@ import {
 import type { Encodable } from '../../../protocol/schema_language.ts';
 import { AuditLog } from '../../../security/audit_log.ts';
 import { CLUSTER } from '../../../security/authorizer/operations.ts';
+import { sessionOfCertificate } from '../../../security/certificate_login.ts';
 import { KeyFetches } from '../../../security/sasl/oauth/key_fetches.ts';
 import { SaslListener } from '../../../security/sasl/sasl_listener.ts';
 import type { SaslTools, ServerTools } from '../../../security/sasl/tools.ts';
-import { ANONYMOUS, Session } from '../../../security/session.ts';
+import type { Session } from '../../../security/session.ts';
 import type { ControlPorts } from '../../control_ports.ts';
 import { JoiningConnection, type JoiningConnectionOptions, type JoiningRequest } from './joining_connection.ts';
 
@@ -73,7 +73,7 @@ export class JoiningListener {
     this.#ofConnections = {
       ports,
       landing: new Uint8Array(REQUEST_BYTES_MAX),
-      sessionOf: tls && ((handshake, address) => this.#sessionOf(handshake, address)),
+      sessionOf: tls && ((handshake, address) => sessionOfCertificate(listener, handshake, address, this.#audit)),
       sasl: sasl && new SaslListener(name, sasl, tools, this.#audit),
       serve: (request, headerError) => this.#serve(request, headerError),
       closed: (connection) => this.#connections.delete(connection),
@@ -103,15 +103,6 @@ export class JoiningListener {
     const connection = new JoiningConnection(socket, this.#ofConnections);
     this.#connections.add(connection);
     socket.start(connection);
-  }
-
-  #sessionOf({ peerSubject }: TlsSession, address: string): Session | null {
-    if (peerSubject === null) return new Session(ANONYMOUS, address);
-    const { name, tls } = this.#options.listener;
-    const user = userOfSubject(tls!.principalRules, peerSubject);
-    if (user !== null) return new Session(`User:${user}`, address);
-    this.#audit.loginFailed(peerSubject, address, name, 'TLS', 'none of ssl.principal.mapping.rules applies');
-    return null;
   }
 
   #serve({ apiKey, apiVersion, body, session, respond }: JoiningRequest, headerError: ErrorCode): boolean {
