@@ -26,7 +26,7 @@ import { InvalidValue } from './value.ts';
 import type { ConfigValues, StoredConfig } from './values.ts';
 
 /** A listener of other nodes to which this node connects. */
-interface Link {
+interface RemoteListener {
   readonly listener: string;
   readonly protocol: SecurityProtocol | undefined;
   /** The same listener of this node, if it has one with SASL. */
@@ -76,7 +76,7 @@ export class NodeSasl {
   }
 
   /** Returns how this node logs in on a listener of other nodes, or null if its protocol has no SASL. */
-  login({ listener, protocol, key, own }: Link): MechanismConfig | null {
+  login({ listener, protocol, key, own }: RemoteListener): MechanismConfig | null {
     if (!usesSasl(protocol)) return null;
     if (this.#isSecure) return BY_CERTIFICATE;
     const chosen = this.#setting(key, listener);
