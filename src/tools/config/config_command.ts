@@ -1,6 +1,7 @@
 import { addressText } from '../../config/address.ts';
 import { derivedDefaults } from '../../config/derived_defaults.ts';
 import { tlsOfNode } from '../../config/dynamic_tls.ts';
+import { namesJaasFile } from '../../config/jaas.ts';
 import type { NodeConfig } from '../../config/node_config.ts';
 import { shownText } from '../../config/problems.ts';
 import type { ResolvedConfig } from '../../config/resolve.ts';
@@ -9,7 +10,7 @@ import type { Output } from '../common/output.ts';
 import { complainOf } from '../common/complaints.ts';
 import { loadConfig, type StartOptions, type Surroundings } from '../common/start_options.ts';
 
-/** Executes `millrace config check FILE`. Checks only the file and ignores the environment. Returns the exit code. */
+/** Executes `millrace config check FILE`. Ignores the keys in the environment. Returns the exit code. */
 export function checkConfig(file: string, surroundings: Surroundings, output: Output): number {
   const resolved = loadConfig(
     { file, port: null, host: null, entries: [] },
@@ -73,11 +74,14 @@ function isRight(
 }
 
 /**
- * Removes the variables that set configuration keys. The others stay, because the file can refer to them as secrets.
+ * Removes the variables that set configuration keys. The others stay, because the file can refer to them as secrets. So
+ * does the name of a JAAS file, without which a listener with SASL may lack its login module.
  */
 function withoutKeys(environment: Surroundings['environment']): Surroundings['environment'] {
   return Object.fromEntries(
-    Object.entries(environment).filter(([name]) => !name.startsWith('KAFKA_') && !name.startsWith('MILLRACE_')),
+    Object.entries(environment).filter(([name, text = '']) =>
+      name === 'KAFKA_OPTS' ? namesJaasFile(text) : !/^(?:KAFKA|MILLRACE)_/.test(name),
+    ),
   );
 }
 

@@ -79,3 +79,13 @@ test('config check opens the stores, except those that the start would write', a
   const secret = 'millrace.cluster.secret=9f86d081884c7d659a2feaa0c55ad015';
   equal((await check('millrace.seeds=127.0.0.1:5', 'millrace.secure=true', secret)).complained, '');
 });
+
+test('config check reads the JAAS file that KAFKA_OPTS names', async () => {
+  const jaas = join(directory, 'jaas.conf');
+  writeFileSync(jaas, 'KafkaServer { org.apache.kafka.common.security.plain.PlainLoginModule required user_a="b"; };');
+  const lines = 'listeners=PLAINTEXT://127.0.0.1:5,SASL_PLAINTEXT://127.0.0.1:6\nsasl.enabled.mechanisms=PLAIN';
+  const { request, complained } = await run(['config', 'check', fileOf(directory, lines)], {
+    KAFKA_OPTS: `-Djava.security.auth.login.config=${jaas}`,
+  });
+  deepEqual([request, complained], [{ kind: 'end', exitCode: 0 }, '']);
+});
