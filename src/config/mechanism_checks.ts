@@ -17,6 +17,9 @@ export function checkServerMechanism(
     sentences.push(...problems.map((problem) => `on the listener ${listener}, ${problem}`));
   };
   report(findings.errors, ...placeholdersIn(mechanism));
+  if (mechanism.name === 'PLAIN' && ![...mechanism.options.keys()].some((option) => option.startsWith('user_'))) {
+    report(findings.warnings, 'nobody can log in with PLAIN; give its login module user_NAME="PASSWORD" for each user');
+  }
   if (mechanism.name === 'GSSAPI') report(findings.errors, ...readKerberosServer(mechanism).problems);
   if (mechanism.name !== 'OAUTHBEARER') return;
   const { keys, problems } = readOAuthServer(mechanism);

@@ -9,7 +9,8 @@ export function warnOfOpenListeners(values: ConfigValues, all: readonly Listener
   if (open.length === 0) return;
   const names = open.map(({ name }) => name).join(' and ');
   const protocols = open.map(({ name }) => `${name}:SASL_SSL`).join(',');
-  const remedy = `set ${protocols} in listener.security.protocol.map, or use SSL with ssl.client.auth=required`;
+  const byHand = `set ${protocols} in listener.security.protocol.map, or use SSL with ssl.client.auth=required`;
+  const remedy = values.isWritten('millrace.seeds') ? `start all nodes with --secure, or ${byHand}` : byHand;
   const danger = `everybody who can connect ${powerOver(values, open)}`;
   findings.warn(
     values,

@@ -131,3 +131,8 @@ test('a password that is still a placeholder stops the start, wherever it was wr
   assert.match(errorOf(LISTENERS, { environment }), refusal);
   assert.deepEqual(resolveFile(WITH_USERS.replace('hunter2', 'a${b}c')).errors, []);
 });
+
+test('a listener whose module for PLAIN has only the login of a client is warned of', () => {
+  const { warnings } = resolveFile(WITH_USERS.replace('user_a=', 'username="a" password='));
+  assert.match(warnings.join(), /^on the listener OUTSIDE, nobody can log in with PLAIN; .* user_NAME=/);
+});

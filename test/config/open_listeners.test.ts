@@ -27,3 +27,9 @@ test('TLS authenticates only if it requires certificates', () => {
   assert.match(warningOf('SSL', ''), /opens OUTSIDE/);
   assert.match(warningOf('SSL', '', `${required}\nlistener.name.outside.ssl.client.auth=requested`), /opens OUTSIDE/);
 });
+
+test('a node with seeds is told of the option that secures everything', () => {
+  const { warnings } = resolveFile('millrace.seeds=a:9093,b:9093\nmillrace.cluster.secret=s', { host: '0.0.0.0' });
+  assert.match(warnings.join(), /Outside a trusted network, start all nodes with --secure, or set /);
+  assert.doesNotMatch(warningOf('PLAINTEXT', ''), /--secure/);
+});

@@ -18,7 +18,7 @@ export class NoResponse {
 
 export const REFUSED = new NoResponse('refuses connections');
 export const CLOSED = new NoResponse(
-  'closes the connection; it may need TLS or SASL (security.protocol in the file of --command-config), or have no connections or open files left',
+  'closes the connection; it may need TLS or SASL (security.protocol in the file of --command-config) or another client certificate, or have no connections or open files left',
   false,
   'closes the connection',
 );

@@ -238,7 +238,7 @@ test('a node that still looks for its cluster is named as such, with the command
 
 test('a server that gives no usable response is described in one line, and the exit code is 2', async () => {
   const misbehaviours: readonly (readonly [Parameters<typeof FakeServer.receiving>[0], RegExp])[] = [
-    [(socket) => socket.end(), /closes the connection; it may need TLS or SASL/],
+    [(socket) => socket.end(), /closes the connection; it may need TLS or SASL .* or another client certificate/],
     [(socket) => socket.write(Buffer.from('15030300020250', 'hex')), /needs TLS/],
     [(socket) => socket.write('HTTP/1.1 400 Bad Request\r\n\r\n'), /does not speak Kafka's protocol/],
     [(socket) => socket.write(Buffer.from('0000000800000063ffffffff', 'hex')), /does not speak Kafka's protocol/],
