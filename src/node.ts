@@ -1,4 +1,5 @@
 import { warnOfMissingSeeds } from './control/seeds/joiner/stored_membership.ts';
+import { isEveryAddress } from './config/address.ts';
 import { NODE_FILE } from './config/secure_config.ts';
 import { tlsOfNode } from './config/dynamic_tls.ts';
 import { ControlThread } from './control/control_thread.ts';
@@ -19,6 +20,7 @@ import { FastPaths, newFastPathState, type FastPathState } from './platform/fast
 import { offersForeignFunctions } from './platform/foreign_functions.ts';
 import { kerberos } from './platform/kerberos/kerberos.ts';
 import { createKernels } from './platform/kernels.ts';
+import { lateTls } from './platform/late_modules.ts';
 import { addressesOf, listenAddressOf } from './platform/host_addresses.ts';
 import { createNetwork } from './platform/network/network.ts';
 import { createOAuth } from './platform/oauth/oauth.ts';
@@ -26,6 +28,7 @@ import { probePort } from './platform/port_probe.ts';
 import { workerUrl } from './platform/program_files.ts';
 import { poolThreads } from './platform/thread_pool.ts';
 import { createControlThreads, shardLimits, type ControlThreads } from './platform/threads.ts';
+import { readKeys } from './platform/tls/stores.ts';
 import { diskOptions, type BackgroundProgramBoot, type ShardProgramBoot } from './machine.ts';
 import { DiskError, type Disk } from './port/disk.ts';
 import type { Log } from './port/log.ts';
@@ -101,6 +104,7 @@ async function startControl(
   // With `millrace.secure`, the node writes its stores itself, once it holds their directory.
   const unsafe = config.joining?.secure ? null : (formerlySecure(config, disk) ?? tlsProblem(config, network));
   if (unsafe !== null) return unsafe;
+  warnOfUnnamedHosts(config, log);
   const held = await holdDirectories(disk, directoriesOf(config));
   if (typeof held === 'string') return held;
   let keeper: CertificateKeeper | null = null;
@@ -159,6 +163,26 @@ function tlsProblem(config: NodeConfig, network: Network): string | null {
     if (problem !== null) return `the listener ${tls.listener} cannot use TLS: ${problem}`;
   }
   return null;
+}
+
+/** A client that refuses a certificate for its names only closes the connection, so this node would not learn why. */
+function warnOfUnnamedHosts({ listeners, joining }: NodeConfig, log: Log): void {
+  for (const { name, tls, advertised, host: bound } of listeners) {
+    if (advertised === null || !tls?.keys || !tls.checksHostName || tls.isFixed) continue;
+    // The node does not know yet which seed it is.
+    if (joining?.advertisesSeed && isEveryAddress(bound)) continue;
+    const { host } = advertised;
+    const keys = readKeys(tls.keys);
+    const certificates = typeof keys === 'string' ? [] : keys.map(({ chain }) => chain[0]!);
+    const unfit = certificates.find((one) => lateTls().checkServerIdentity(host, one.toLegacyObject()) !== undefined);
+    if (unfit === undefined) continue;
+    log.warn('a certificate lacks the host that its listener advertises, so clients that check host names refuse it', {
+      listener: name,
+      host,
+      certificateFor: unfit.subjectAltName ?? unfit.subject,
+      advice: 'correct advertised.listeners, or add the host to the subjectAltName of the certificate',
+    });
+  }
 }
 
 /** Returns an error message if the node has run with `millrace.secure`. A forgotten option must not open its data. */

@@ -22,6 +22,25 @@ test('a key store that cannot be read stops the start', async (t) => {
   assert.doesNotMatch(broker.output, /hush/);
 });
 
+test('the start warns of each listener whose advertised host is not in its certificate', async (t) => {
+  const authority = await createAuthority({ subject: 'CN=Authority', validDays: 99 });
+  const { key, certificate } = await issueCertificate(authority, {
+    subject: 'CN=a',
+    hosts: ['127.0.0.1'],
+    validDays: 99,
+  });
+  const overrides = {
+    ...LISTENERS,
+    listeners: 'SSL://127.0.0.1:0,OTHER://localhost:0',
+    'listener.security.protocol.map': 'SSL:SSL,OTHER:SSL',
+    'ssl.keystore.location': fileWith(t, key + certificate),
+  };
+  await using broker = launchMillrace({ dataDirectory: scratchDirectory(t), shards: 1, overrides });
+  // The listeners are checked in their order.
+  const first = await broker.line(/a certificate lacks the host/);
+  assert.match(first, /listener=OTHER host=localhost certificateFor="IP Address:127\.0\.0\.1"/);
+});
+
 test('clients are known by their certificates, and the key store changes at run time', async (t) => {
   const authority = await createAuthority({ subject: 'CN=Authority', validDays: 99 });
   const issue = (subject: string, validDays = 99) =>
