@@ -122,7 +122,8 @@ class JaasReader {
     if (at === undefined) return new InvalidValue(`ends where JAAS needs ${what}`);
     const lines = this.#text.slice(0, at).split('\n');
     const place = `line ${lines.length}, column ${lines.at(-1)!.length + 1}`;
-    return new InvalidValue(`is not JAAS near ${place}, which needs ${what}`);
+    const remark = this.#text[at] === '#' ? '; a comment begins with //, not with #' : '';
+    return new InvalidValue(`is not JAAS near ${place}, which needs ${what}${remark}`);
   }
 }
 

@@ -18,6 +18,7 @@ test('an error says where the syntax breaks, and quotes nothing', () => {
     assert.doesNotMatch(problem.requirement, /hunter2/);
   }
   assert.match((parseLoginModule('M required\n  a=;') as InvalidValue).requirement, /line 2, column 5/);
+  assert.match((parseLoginModule('M required\n# users\na=b;') as InvalidValue).requirement, /begins with \/\//);
 });
 
 test('KAFKA_OPTS names the file in each form that Java takes', () => {

@@ -63,7 +63,7 @@ export function createNetwork(options: NetworkOptions = {}): Network {
     takeOver: (descriptor) => Connection.takenOver(descriptor, tools),
     connect: (host, port, events, tls) =>
       tls
-        ? TlsConnection.connecting(host, port, events, contexts.of(tls).current(), tools)
+        ? TlsConnection.connecting(host, port, events, contexts.of(tls).currentAsClient(), tools)
         : Connection.connecting(host, port, events, tools),
     // Called outside the promise, so that an exception in `found` ends this thread instead of being swallowed.
     addressesOf: (host, found) => void addressesOf(host).then((addresses) => setImmediate(found, addresses)),

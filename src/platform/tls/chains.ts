@@ -1,5 +1,6 @@
 import type { X509Certificate } from 'node:crypto';
 import { lateCrypto } from '../late_modules.ts';
+import type { KeyEntry } from './store.ts';
 
 /** Returns the SHA-256 hash of a certificate's public key (SPKI), in base64. */
 export function pinOf({ publicKey }: X509Certificate): string {
@@ -26,6 +27,15 @@ export function isValidNow({ validFromDate, validToDate }: X509Certificate): boo
   return validFromDate.getTime() <= Date.now() && Date.now() <= validToDate.getTime();
 }
 
+/** Whether no key can show its certificate as a client. Those of public authorities often allow only servers. */
+export function servesOnly(keys: readonly KeyEntry[]): boolean {
+  // Node's `keyUsage` is the extended one. A certificate without it may be used for everything.
+  const usages = keys.map(({ chain }): readonly string[] | undefined => chain[0]!.keyUsage);
+  return keys.length > 0 && usages.every((usage) => usage?.includes(CLIENT_AUTH) === false);
+}
+
 function hasSigned(issuer: X509Certificate, certificate: X509Certificate): boolean {
   return issuer.ca && certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
 }
+
+const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2';

@@ -16,7 +16,8 @@ export function describeFailure({ code, reason, message }: Error & { code?: stri
 const REJECTIONS: Readonly<Record<string, string>> = {
   CERT_HAS_EXPIRED: 'or one of its issuers has expired',
   CERT_NOT_YET_VALID: 'or one of its issuers is not valid yet',
-  INVALID_PURPOSE: 'is not meant for this side of a connection',
+  INVALID_PURPOSE:
+    'is not meant for this side of a connection; its extended key usage needs clientAuth for a client, and serverAuth for a server',
   // Node has no names for OpenSSL's complaints about weak algorithms.
   UNSPECIFIED: 'or one of its issuers is refused, probably for a signature with SHA-1 or an RSA key below 2048 bits',
 };

@@ -1,6 +1,6 @@
 import type { Log } from '../../port/log.ts';
 import type { TlsSettings } from '../../port/tls.ts';
-import { isValidNow } from './chains.ts';
+import { isValidNow, servesOnly } from './chains.ts';
 import { TlsContext } from './context.ts';
 import { stampOf } from './stores.ts';
 import { subjectOf } from './subject.ts';
@@ -47,6 +47,7 @@ export class ReloadingContext {
   #stamp: string | null = null;
   #retryAtMs = Infinity;
   #warnAtMs = 0;
+  #checkedAsClient: TlsContext | null = null;
 
   constructor(settings: TlsSettings, log: Log | null) {
     this.#settings = settings;
@@ -62,6 +63,17 @@ export class ReloadingContext {
     if (this.#context === null) return this.#problem!;
     if (Date.now() >= this.#warnAtMs) this.#warnOfExpiry(this.#context);
     return this.#context;
+  }
+
+  /** Works like `current`, for a connection to another node. That one would close it without saying why. */
+  currentAsClient(): TlsContext | string {
+    const context = this.current();
+    if (typeof context === 'string' || context === this.#checkedAsClient) return context;
+    this.#checkedAsClient = context;
+    if (this.#settings.clientAuth !== 'none' && servesOnly(context.keys)) {
+      this.#log?.error(SERVES_ONLY, { subject: subjectOf(context.keys[0]!.chain[0]!.raw) });
+    }
+    return context;
   }
 
   #load(): void {
@@ -110,6 +122,9 @@ export function validityProblem(next: TlsContext, old: TlsContext): string | nul
   return `the certificate of ${subjectOf(invalid.raw)} is valid only from ${period}`;
 }
 
+const SERVES_ONLY =
+  'other nodes will refuse the TLS certificate of this node, because it lacks the extended key usage clientAuth; ' +
+  'use one that has it, or SASL between nodes';
 const CONTEXTS_MAX = 32;
 const RETRY_MS = 60_000;
 const DAY_MS = 86_400_000;

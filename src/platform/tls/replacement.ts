@@ -1,5 +1,5 @@
 import type { TlsReplacement } from '../../port/network.ts';
-import { leadsTo } from './chains.ts';
+import { leadsTo, servesOnly } from './chains.ts';
 import type { TlsContext } from './context.ts';
 import { validityProblem } from './reloading.ts';
 import { subjectOf } from './subject.ts';
@@ -16,6 +16,9 @@ export function replacementProblem(next: TlsContext, old: TlsContext, rules: Tls
   }
   const invalid = validityProblem(next, old);
   if (invalid !== null || !rules.isBetweenNodes) return invalid;
+  if (rules.settings.clientAuth !== 'none' && servesOnly(next.keys) && !servesOnly(old.keys)) {
+    return 'other nodes would refuse the new certificate, because it lacks the extended key usage clientAuth';
+  }
   // Other nodes are taken to have the old stores. What fails with those already must not prevent its own repair.
   if (!trusts(old, old)) return null;
   if (!trusts(old, next)) {

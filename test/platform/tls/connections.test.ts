@@ -10,6 +10,7 @@ import { HandshakeQueue } from '../../../src/platform/network/handshake_queue.ts
 import { createNetwork } from '../../../src/platform/network/network.ts';
 import { createAuthority, issueCertificate } from '../../../src/platform/tls/certificates.ts';
 import { pinOf } from '../../../src/platform/tls/chains.ts';
+import { TlsContexts } from '../../../src/platform/tls/reloading.ts';
 import type { Network, Socket } from '../../../src/port/network.ts';
 import { TLS_FAILED, type TlsSettings } from '../../../src/port/tls.ts';
 import { Events, listen, Receiver } from '../events.ts';
@@ -352,4 +353,19 @@ test('a new certificate must keep the subject and the hosts, and the nodes must 
   assert.match(problem({ keys: fixtureKeys('ec') }, false), /would not trust the new certificate/);
   assert.match(problem({ trust: settings().trust }), /new trust store lacks/);
   assert.equal(problem({ keys: fixtureKeys('ec') }, false, false), 'null');
+});
+
+test('a node is told once that its certificate allows only servers, and does not change to such a one', () => {
+  const keys = keysOf({ key: fixture('ec.key').toString(), certificate: fixture('server-only.pem').toString() });
+  const lines: string[] = [];
+  const say = (line: string): void => void lines.push(line);
+  const contexts = new TlsContexts({ info: say, warn: say, error: say });
+  const mutual = settings({ keys, clientAuth: 'required' });
+  const fit = { ...mutual, keys: fixtureKeys('ec') };
+  for (const one of [settings({ keys }), fit, mutual, mutual]) contexts.of(one).currentAsClient();
+  assert.equal(lines.length, 1);
+  assert.match(lines[0]!, /lacks the extended key usage clientAuth/);
+  const rules = { settings: fit, keepsSubject: false, keepsHosts: false, isBetweenNodes: true };
+  assert.match(createNetwork().checkTls(mutual, rules)!, /lacks the extended key usage clientAuth/);
+  assert.equal(createNetwork().checkTls(mutual, { ...rules, isBetweenNodes: false }), null);
 });
