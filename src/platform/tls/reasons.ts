@@ -4,7 +4,7 @@ import type { TLSSocket } from 'node:tls';
 export function describeRejection(peer: 'client' | 'server', stream: TLSSocket): string {
   // Node's types declare an error, but it is OpenSSL's code.
   const code = String(stream.authorizationError);
-  return `the ${peer}'s certificate ${REJECTIONS[code] ?? 'is not signed by an authority of the trust store'} (${code})`;
+  return `the ${peer}'s certificate ${REJECTIONS[code] ?? UNTRUSTED} (${code})`;
 }
 
 /** Says what an error of a TLS socket means. */
@@ -13,11 +13,18 @@ export function describeFailure({ code, reason, message }: Error & { code?: stri
   return found?.[1] ?? reason ?? message;
 }
 
+const UNTRUSTED = 'is not signed by an authority of the trust store';
+
 const REJECTIONS: Readonly<Record<string, string>> = {
   CERT_HAS_EXPIRED: 'or one of its issuers has expired',
   CERT_NOT_YET_VALID: 'or one of its issuers is not valid yet',
   INVALID_PURPOSE:
-    'is not meant for this side of a connection; its extended key usage needs clientAuth for a client, and serverAuth for a server',
+    'or one of its issuers is not meant for this use; the extended key usage of a client needs clientAuth, that of a ' +
+    'server serverAuth, and an issuer needs CA:TRUE',
+  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: `${UNTRUSTED}, or came without its intermediate certificates`,
+  // Without key identifiers, OpenSSL finds an issuer by its subject alone. Java tries all that fit.
+  CERT_SIGNATURE_FAILURE: `${UNTRUSTED}, or two authorities there have the same subject`,
+  DEPTH_ZERO_SELF_SIGNED_CERT: `${UNTRUSTED}, or has the same subject as its authority`,
   // Node has no names for OpenSSL's complaints about weak algorithms.
   UNSPECIFIED: 'or one of its issuers is refused, probably for a signature with SHA-1 or an RSA key below 2048 bits',
 };

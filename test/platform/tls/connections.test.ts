@@ -187,6 +187,12 @@ test("a client checks the server's authority and host name", async (t) => {
   assert.equal(await seenBy('client', settings({ trust, checksHostName: false })), 'CN=far');
 });
 
+test('a rejection names missing intermediate certificates as a cause', async (t) => {
+  const keys = keysOf({ key: fixture('ec.key').toString(), certificate: fixture('ec.pem').toString() });
+  const { seenBy } = await serve(t, settings({ keys, trust: null }));
+  assert.match(await seenBy('client', settings()), /came without its intermediate certificates/);
+});
+
 test('as in Java, a trust store may hold an intermediate authority or the certificate of the peer', async (t) => {
   for (const name of ['middle.pem', 'ec.pem']) {
     const both = { ...ofServer, trust: { pemCertificates: fixture(name).toString() }, clientAuth: 'required' } as const;
