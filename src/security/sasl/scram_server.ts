@@ -22,6 +22,7 @@ interface Challenge {
   readonly first: ClientFirst;
   /** The client's nonce, followed by the server's. */
   readonly nonce: string;
+  readonly salt: Uint8Array;
   readonly text: string;
 }
 
@@ -51,11 +52,11 @@ class ScramExchange implements ServerExchange {
     const { salt, iterations } = this.#accounts.find(first.user, first.isByToken).credential;
     const nonce = first.nonce + newNonce(this.#tools.entropy);
     const text = `r=${nonce},s=${encodeBase64(salt)},i=${iterations}`;
-    this.#challenge = { first, nonce, text };
+    this.#challenge = { first, nonce, salt, text };
     return { kind: 'challenge', token: this.#tools.kernels.encodeText(text) };
   }
 
-  #verify({ first, nonce, text }: Challenge, message: string): ServerStep {
+  #verify({ first, nonce, salt, text }: Challenge, message: string): ServerStep {
     const { digests, kernels } = this.#tools;
     const { digest } = this.#mechanism;
     const { user } = first;
@@ -74,6 +75,10 @@ class ScramExchange implements ServerExchange {
     const clientKey = xor(digests.hmac(digest, credential.storedKey, signed), final.proof);
     const isProved = isSameDigest(digests.hash(digest, clientKey), credential.storedKey);
     if (typeof identity === 'string') return this.#failure(user, identity);
+    // That also happens to a controller's own user at the moment in which the metadata arrives.
+    if (!isProved && !isSameDigest(salt, credential.salt)) {
+      return this.#failure(user, 'the credential was replaced during the login; the client can try again');
+    }
     if (!isProved || final.proof.length !== clientKey.length) return this.#failure(user, 'the password is wrong');
     const signature = encodeBase64(digests.hmac(digest, credential.serverKey, signed));
     return { kind: 'success', token: kernels.encodeText(`v=${signature}`), identity };

@@ -178,6 +178,16 @@ test("a node's own credentials count only until there is metadata", () => {
   assert.match(converse(client('node', 'ours'), server()), /does not exist/);
 });
 
+test('a password that gets another salt during the exchange is not called wrong', () => {
+  const { bench, server, client } = setUp();
+  const [alice, exchange] = [client('alice', 'secret'), server()];
+  const challenge = tokenOf(serverStep(exchange, tokenOf(clientStep(alice, null))));
+  bench.addUser('alice', 'secret', SHA_256, bytesOf('another'));
+  const last = serverStep(exchange, tokenOf(clientStep(alice, challenge)));
+  assert.ok(last.kind === 'failure');
+  assert.match(last.why, /replaced during the login/);
+});
+
 test('a delegation token logs in as its owner, until it expires or is removed', () => {
   const { bench, server, client } = setUp();
   const expirationTimestamp = WALL_ORIGIN_MS + 5000;
