@@ -3,6 +3,7 @@ import type { DynamicConfigs } from './dynamic_configs.ts';
 import { readListenerKey } from './listener_keys.ts';
 import type { NodeConfig } from './node_config.ts';
 import { isBelow } from './secrets.ts';
+import { isPlaceholder } from './slips.ts';
 import { listenerTlsOf, TlsProblem, type ListenerTls } from './tls_config.ts';
 
 /**
@@ -49,7 +50,10 @@ export function dynamicTlsProblem(
       keepsHosts: !isAllowed('ssl.allow.san.changes'),
       isBetweenNodes: [toBrokers, toControllers].some(({ listener }) => listener === written.listener),
     });
-    if (problem !== null) return `The listener ${written.listener} cannot change its TLS configs: ${problem}`;
+    if (problem === null) continue;
+    const hasReference = [...changesOf(written, after.node).values()].some(isPlaceholder);
+    const remark = hasReference ? '; ${…} is not replaced in configs that are set at run time, so give the value' : '';
+    return `The listener ${written.listener} cannot change its TLS configs: ${problem}${remark}`;
   }
   return null;
 }

@@ -246,10 +246,16 @@ function warnUnknown(entry: ConfigEntry, findings: Findings): void {
   findings.warnings.push(`${where} is not a config of Millrace or Apache Kafka and is ignored${hint}`);
 }
 
-/** Returns the name that Kafka's official image has for a variable of Bitnami's image, or null for other variables. */
+/**
+ * Returns the name that Kafka's official image has for a variable of Bitnami's image, or for one whose underscores should
+ * not be dots. Returns null for other variables.
+ */
 function officialVariable(variable: string): string | null {
   if (variable === 'KAFKA_KRAFT_CLUSTER_ID') return 'CLUSTER_ID';
-  const official = variable.replace(/^KAFKA_CFG_/, 'KAFKA_').replace(/_SCRAM_SHA_(?=\d)/, '_SCRAM___SHA___');
+  const official = variable
+    .replace(/^KAFKA_CFG_/, 'KAFKA_')
+    .replace(/_SCRAM_SHA_(?=\d)/, '_SCRAM___SHA___')
+    .replace(/(?<=^KAFKA_LISTENER_NAME_SASL)_(?=SSL_|PLAINTEXT_)/, '__');
   return official === variable ? null : official;
 }
 
@@ -267,9 +273,10 @@ function warnOfMissingListeners(
     const { listener, base, hasEffect } = readListenerKey(normalisedName)!;
     const names = /^(?:sasl|ssl)\./.test(base.name) ? [...own, ...ofOthers] : own;
     if (!hasEffect || names.some((name) => name.toLowerCase() === listener)) continue;
+    const variable = officialVariable(setting.origin.place);
     findings.warnings.push(
       `${setting.key.name} (${setting.origin.place}) has no effect, because its listener is not in listeners ` +
-        `(${values.list('listeners').join(', ')})`,
+        `(${values.list('listeners').join(', ')})${variable === null ? '' : `; set ${variable} instead`}`,
     );
   }
 }

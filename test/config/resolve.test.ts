@@ -75,6 +75,13 @@ test('a variable that lacks the dashes of a mechanism is named with them', () =>
   match(warnings.join(), /; set KAFKA_LISTENER_NAME_A_SCRAM___SHA___512_SASL_JAAS_CONFIG instead/);
 });
 
+test('a variable that lacks the underscore of a listener is named with it', () => {
+  for (const key of ['SSL_CLIENT_AUTH', 'PLAIN_SASL_JAAS_CONFIG']) {
+    const { warnings } = resolveFile('', { environment: { [`KAFKA_LISTENER_NAME_SASL_SSL_${key}`]: 'required' } });
+    ok(warnings.join().includes(`; set KAFKA_LISTENER_NAME_SASL__SSL_${key} instead`), key);
+  }
+});
+
 test("the variables of Kafka's image name stores, and files with their passwords", () => {
   const environment = {
     KAFKA_SSL_KEYSTORE_FILENAME: 'keys.jks',

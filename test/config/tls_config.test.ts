@@ -81,6 +81,12 @@ test('a store that is named at run time must lie in a directory that the start f
   }
 });
 
+test('a reference at run time is named as the reason for which a store does not open', () => {
+  const after = dynamic({ 'listener.name.a.ssl.keystore.password': '${file:/etc/keys/secrets:password}' });
+  const problem = dynamicTlsProblem(resolveNode(FILE), dynamic({}), after, { checkTls: () => 'it is bad' });
+  assert.match(problem!, /it is bad; \$\{…\} is not replaced/);
+});
+
 test('a change at run time is checked against the present stores, and cannot remove the trust store', () => {
   const config = resolveNode(`${FILE}ssl.allow.san.changes=true`);
   const checked: TlsReplacement[] = [];
