@@ -71,6 +71,10 @@ test('an unknown class stops the start only if it would decide who gets in', () 
   for (const key of ['listener.name.outside.plain.sasl.server.callback.handler.class', 'principal.builder.class']) {
     assert.match(errorOf(`${WITH_USERS}${key}=com.acme.Mine`), /com\.acme\.Mine .* would decide who gets in/);
   }
+  const validator = `${LISTENERS}sasl.enabled.mechanisms=OAUTHBEARER
+    millrace.sasl.oauthbearer.unsigned.enable=true
+    sasl.oauthbearer.jwt.validator.class=com.acme.Mine`;
+  assert.match(errorOf(validator), /com\.acme\.Mine .* would decide who gets in/);
   const handler = 'org.apache.kafka.common.security.plain.internals.PlainServerCallbackHandler';
   resolveNode(`${WITH_USERS}sasl.server.callback.handler.class=${handler}\nsasl.login.class=com.acme.Mine`);
   resolveNode('principal.builder.class=com.acme.Mine', withFile(new UnreadableFile('ENOENT')));

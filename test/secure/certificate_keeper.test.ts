@@ -107,6 +107,16 @@ test('a start with another secret warns, unless the secret is changed in three r
   match(warnings.join(), /secret has changed .* 'millrace ca show'/);
 });
 
+test('a node without the secret starts with its valid certificate, before it asks anybody for a new one', async (t) => {
+  await using seed = await FakeServer.serving(() => false);
+  const seeds = `millrace.seeds=${seed.address}`;
+  const [issuer, node] = [setUp(t, `${seeds}\n${SECRET}`), setUp(t, seeds)];
+  await issuer.start();
+  node.files.write(issuer.files.read()!);
+  ok((await node.start()) instanceof CertificateKeeper);
+  deepEqual(node.delays, [0]);
+});
+
 test('a node without secret, token and certificate does not start', async (t) => {
   match((await setUp(t, 'millrace.seeds=127.0.0.1:9093').start()) as string, /needs millrace.cluster.secret/);
 });

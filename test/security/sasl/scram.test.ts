@@ -160,6 +160,12 @@ test('the challenge for a token does not tell whether a user of that name exists
   }
 });
 
+test('a stored credential with too few iterations lets nobody in', () => {
+  const { bench, server, client } = setUp();
+  bench.scram.set({ ...bench.scram.of(1, 'alice')!, name: 'weak', iterations: 1 });
+  assert.match(converse(client('weak', 'secret'), server()), /too few iterations/);
+});
+
 test('a user who is removed during the exchange does not get in', () => {
   const { bench, server, client } = setUp();
   const [alice, exchange] = [client('alice', 'secret'), server()];
