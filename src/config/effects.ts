@@ -215,7 +215,7 @@ export const EFFECTS: Readonly<Partial<Record<(typeof KAFKA_KEYS)[number][0], st
   'sasl.oauthbearer.jwks.endpoint.refresh.ms': 'How often the keys of the issuer are fetched.',
   'sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms': 'The longest pause after a failed fetch of keys.',
   'sasl.oauthbearer.jwks.endpoint.retry.backoff.ms':
-    'The first pause after a failed fetch of keys, but at least a second for each shard.',
+    'The first pause after a failed fetch of keys, but at least a second.',
   'sasl.oauthbearer.jwks.endpoint.url': 'Where the public keys are that verify tokens: https, http or file.',
   'sasl.oauthbearer.jwt.retriever.class':
     "Kafka's JwtBearerJwtRetriever chooses the grant jwt-bearer. Otherwise the other settings decide.",
