@@ -194,8 +194,8 @@ test('the seeds may name the port of any controller listener in plain text', () 
     const { world, all } = machines('a', 'b');
     const listeners = 'listeners=PLAINTEXT://:9092,ONE://:9093,TWO://:9095';
     const protocols = 'listener.security.protocol.map=PLAINTEXT:PLAINTEXT,ONE:PLAINTEXT,TWO:PLAINTEXT';
-    for (const machine of all)
-      machine.begin(`${SEEDS}\n${listeners}\n${protocols}\ncontroller.listener.names=${names}`);
+    const settings = [SEEDS, listeners, protocols, `controller.listener.names=${names}`].join('\n');
+    for (const machine of all) machine.begin(settings);
     ok(
       world.runUntil(() => all[0]!.start !== null, 10_000),
       names,
