@@ -14,8 +14,12 @@ export interface Link {
   readonly login: Login | null;
   /** Hears of each connection that was opened (`problem` is null), or that could not be secured. */
   readonly tried?: (server: { readonly host: string; readonly port: number }, problem: string | null) => void;
-  /** Sees each response before its receiver does, to notice that the server denies this client's requests. */
-  readonly heard?: (server: { readonly host: string; readonly port: number }, apiKey: ApiKey, response: object) => void;
+  /** Sees each response before its receiver does, and returns whether the server has denied the request. */
+  readonly heard?: (
+    server: { readonly host: string; readonly port: number },
+    apiKey: ApiKey,
+    response: object,
+  ) => boolean;
 }
 
 export interface Login {

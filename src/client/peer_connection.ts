@@ -67,6 +67,7 @@ export class PeerConnection implements SocketEvents {
   #login: SaslLogin | null = null;
   /** Monotonic time from which a request needs a new login. */
   #renewalMs = Infinity;
+  #openedMs = Infinity;
 
   /** @param connectMs monotonic time before which the connection is not opened */
   constructor(options: PeerConnectionOptions, connectMs: number) {
@@ -101,6 +102,15 @@ export class PeerConnection implements SocketEvents {
     if (nowMs < this.#deadlineMs()) return;
     const cause = this.#phase === 'delayed' || this.#phase === 'connecting' ? 'not-accepted' : 'silence';
     this.end({ failure: 'timed-out', why: 'there was no response in time', cause });
+  }
+
+  /**
+   * Closes a connection whose requests are denied, unless it is new or in use. A connection keeps its principal, so only
+   * the next one can show a certificate or a token that was corrected in the meantime.
+   */
+  noteDenial(): void {
+    const isOld = this.#options.clock.monotonicMs() - this.#openedMs >= DENIED_LIFETIME_MS;
+    if (isOld && this.#isIdle) this.end(null);
   }
 
   /** Closes the connection. */
@@ -172,9 +182,12 @@ export class PeerConnection implements SocketEvents {
     return (this.#sent[0]?.request ?? this.#waiting[0])?.deadlineMs ?? Infinity;
   }
 
+  get #isIdle(): boolean {
+    return this.#phase === 'open' && this.#sent.length === 0;
+  }
+
   #lost(failure: PeerFailure): void {
-    const isIdle = this.#phase === 'open' && this.#sent.length === 0;
-    this.end(isIdle ? null : failure);
+    this.end(this.#isIdle ? null : failure);
   }
 
   #refuse(why: string): void {
@@ -249,6 +262,7 @@ export class PeerConnection implements SocketEvents {
 
   #open(): void {
     this.#phase = 'open';
+    this.#openedMs = Math.min(this.#openedMs, this.#options.clock.monotonicMs());
     this.#options.link.tried?.(this.#options.endpoint, null);
     this.#options.opened();
     const waiting = this.#waiting;
@@ -303,4 +317,6 @@ export class PeerConnection implements SocketEvents {
 
 /** The rest of a login's lifetime is for requests that are on their way, or wait at the server behind others. */
 const USED_LIFETIME = 0.8;
+/** Jobs repeat a denied request many times a second, and not each attempt shall cost a handshake and a login. */
+const DENIED_LIFETIME_MS = 5000;
 const GREETING_VERSIONS: Readonly<Record<ClientRole, number>> = { node: 3, tool: 0 };

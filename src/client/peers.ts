@@ -147,7 +147,7 @@ export class Peers {
       answer: (reader, version) => {
         const response = codecOf(api.response).decode(reader, version);
         if (response === null) return false;
-        node?.link.heard?.(node.endpoint, request.apiKey, response);
+        if (node?.link.heard?.(node.endpoint, request.apiKey, response)) node.connection?.noteDenial();
         answered({ response, version, memory: reader.bytes });
         return true;
       },

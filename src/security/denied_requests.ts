@@ -34,15 +34,16 @@ export class DeniedRequests {
   /** Returns `Link.heard` for a link. */
   watch(link: Credentials): NonNullable<Link['heard']> {
     return (server, apiKey, response) => {
-      if (!isDenial(apiKey, response)) return;
+      if (!isDenial(apiKey, response)) return false;
       const needs = `${NEEDED.get(apiKey) ?? 'ClusterAction'} on the cluster`;
       const fields = { node: addressText(server), request: apiName(apiKey), principal: principalOn(link), needs };
       const key = `${needs} at ${fields.node}`;
       this.#stalls?.show(key, DENIED, fields, { quietMs: QUIET_MS });
-      if (this.#logged.has(key)) return;
+      if (this.#logged.has(key)) return true;
       if (this.#logged.size === LOGGED_MAX) this.#logged.clear();
       this.#logged.add(key);
       this.#log.error(DENIED, fields);
+      return true;
     };
   }
 }

@@ -230,6 +230,19 @@ test('a node may close an idle connection, and the next request opens another on
   assert.deepEqual([node.sockets.length, node.closed], [2, 1]);
 });
 
+test('a connection whose requests are denied is replaced now and then, and loses no request', () => {
+  let isDenied = false;
+  const scene = new Scene(8, {}, { link: { ...PLAIN_LINK, heard: () => isDenied } });
+  const node = scene.node();
+  scene.ask(1);
+  scene.world.runFor(5000);
+  scene.ask(2);
+  isDenied = true;
+  scene.send(3);
+  assert.deepEqual([scene.ask(4), scene.outcome(3), node.sockets.length], [4, 3, 1]);
+  assert.deepEqual([scene.ask(5), scene.ask(6), node.sockets.length], [5, 6, 2]);
+});
+
 const text = (characters: string): Uint8Array => new TextEncoder().encode(characters);
 const wrongResponses: readonly [string, Uint8Array, string][] = [
   ['a length above the limit', Uint8Array.of(0, 0x0f, 0x42, 0x41), 'a response that is too short or too long'],

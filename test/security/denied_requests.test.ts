@@ -38,6 +38,13 @@ test('a denial is found wherever its API has the error', () => {
   }
 });
 
+test('the link hears of each denial, also of one that is not logged again', () => {
+  const heard = new DeniedRequests({ error() {} }, null).watch({ tls: null, login: null });
+  const codes = [NONE, ON_CLUSTER, ON_CLUSTER];
+  const denials = codes.map((errorCode) => heard({ host: 'other', port: 9093 }, ApiKey.Vote, { errorCode }));
+  assert.deepEqual(denials, [false, true, true]);
+});
+
 test('a permission is logged once, whichever requests need it', () => {
   const apis = [ApiKey.BrokerHeartbeat, ApiKey.AlterPartition, ApiKey.ElectLeaders, ApiKey.BrokerHeartbeat];
   const lines = logged({}, ...apis.map((apiKey) => [apiKey, { errorCode: ON_CLUSTER }] as const));
