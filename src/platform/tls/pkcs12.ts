@@ -51,7 +51,8 @@ function bagsOf(safe: Der, password: string): Der[] {
 
 /** `keytool` encrypts the key with the password of the store, even if it was given another one for the key. */
 function keyOf(bag: Der, passwords: readonly (string | null)[]): KeyObject {
-  const key = bag.at(1).at(0).encoded;
+  const value = bag.at(1).at(0);
+  const key = value.encoded;
   let failure: unknown;
   for (const password of passwords) {
     try {
@@ -60,7 +61,19 @@ function keyOf(bag: Der, passwords: readonly (string | null)[]): KeyObject {
       failure = error;
     }
   }
-  throw unreadableKey(failure);
+  // OpenSSL knows only one of the two forms of an empty password.
+  const plain = passwords.includes(null) ? decryptedWithoutPassword(value) : null;
+  if (plain === null) throw unreadableKey(failure);
+  return plain;
+}
+
+function decryptedWithoutPassword(encryptedKey: Der): KeyObject | null {
+  try {
+    const key = decrypt(encryptedKey.at(0), encryptedKey.at(1).octets, '');
+    return key && lateCrypto().createPrivateKey({ key, format: 'der', type: 'pkcs8' });
+  } catch {
+    return null;
+  }
 }
 
 /** The certificates of a file have no order, and may belong to several keys. */

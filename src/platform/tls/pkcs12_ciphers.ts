@@ -18,9 +18,15 @@ export function decrypt(algorithm: Der, encrypted: Buffer, password: string): Bu
   const parameters = algorithm.at(1);
   if (scheme === 'PBES2') return decryptPbes2(parameters, encrypted, password);
   const [salt, count] = [parameters.at(0), parameters.at(1).integer];
-  const key = derive(password, salt, count, 'key', scheme.keyBytes, 'sha1');
-  const iv = derive(password, salt, count, 'iv', 8, 'sha1');
-  return scheme.name === 'rc2' ? decryptRc2(key, iv, encrypted) : decipher(scheme.name, key, iv, encrypted);
+  // A password ends with a zero character. Without a password, Windows leaves out that one too, which null stands for.
+  for (const form of password === '' ? ['', null] : [password]) {
+    const key = derive(form, salt, count, 'key', scheme.keyBytes, 'sha1');
+    const iv = derive(form, salt, count, 'iv', 8, 'sha1');
+    const plain = scheme.name === 'rc2' ? decryptRc2(key, iv, encrypted) : decipher(scheme.name, key, iv, encrypted);
+    // One wrong key in 256 leaves a valid padding.
+    if (plain?.[0] === SEQUENCE) return plain;
+  }
+  return null;
 }
 
 /** RFC 8018. The parameters are those of PBKDF2, and a cipher with its IV. */
@@ -51,7 +57,7 @@ function decryptRc2(key: Buffer, iv: Buffer, encrypted: Buffer): Buffer | null {
 }
 
 /** Derives bytes from a password as in appendix B of RFC 7292, which Node does not offer. */
-function derive(password: string, salt: Der, count: number, use: Use, bytes: number, digest: Digest): Buffer {
+function derive(password: string | null, salt: Der, count: number, use: Use, bytes: number, digest: Digest): Buffer {
   const { pkcs12, util, md } = forge();
   const saltBuffer = util.createBuffer(salt.octets.toString('latin1'));
   const derived = pkcs12.generateKey(password, saltBuffer, USES[use], count, bytes, md[digest].create());

@@ -43,6 +43,7 @@ test('key stores of old and new versions of openssl and keytool are read', (t) =
   assert.equal(chainsIn(t, 'ec.umlaut.p12', 'geheimnüs'), 'ec Middle');
   assert.equal(chainsIn(t, 'ec.umlaut-old.p12', 'geheimnüs'), 'ec Middle');
   assert.equal(chainsIn(t, 'ec.empty.p12', null), 'ec Middle');
+  assert.equal(chainsIn(t, 'ec.windows.p12', null), 'ec Middle');
 });
 
 test('keys in PEM are read with and without a password, from a file and from a setting without line breaks', (t) => {
