@@ -55,7 +55,8 @@ export class ScramImage {
 
   takeOver(next: ScramImage): void {
     this.#hasHadCredentials ||= next.#hasHadCredentials;
-    for (const [mechanism, byUser] of this.#byMechanism) replaceEntries(byUser, next.#byMechanism.get(mechanism)!);
+    // The order is taken over too, because all threads and nodes must agree on `first`.
+    for (const [mechanism, byUser] of next.#byMechanism) this.#byMechanism.set(mechanism, new Map(byUser));
   }
 }
 
