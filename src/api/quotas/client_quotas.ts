@@ -121,15 +121,18 @@ export class ClientQuotas {
     if (debtMs > 0) throttle(request, fetched, debtMs, host);
   }
 
-  #accountOf({ session, clientIdStart, clientIdEnd }: Sender, { arenaBytes, kernels }: ApiHost): ClientAccount {
+  #accountOf({ session, clientIdStart, clientIdEnd }: Sender, { arenaBytes, clock, kernels }: ApiHost): ClientAccount {
     const { version } = this.#quotas;
     const known = this.#accounts.get(session);
     if (known?.quotasVersion === version && known.hasClientId(arenaBytes, clientIdStart, clientIdEnd)) return known;
+    const beganMs = clock.monotonicMs();
     const clientIdBytes = arenaBytes.slice(clientIdStart, clientIdEnd);
     const clientId = kernels.decodeText(clientIdBytes, 0, clientIdBytes.length);
     const client = { principal: session.principal, address: session.address, clientId, clientIdBytes };
     const account = new ClientAccount(this.#context, new ClientEntities(this.#quotas, client), client, version);
     this.#accounts.set(session, account);
+    // With a long client id this takes milliseconds, and each request can have another one.
+    if (known !== undefined) account.time?.charge(clock.monotonicMs() - beganMs, beganMs);
     return account;
   }
 }

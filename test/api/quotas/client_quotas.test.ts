@@ -119,3 +119,20 @@ test('requests that wait for a quota do not fill the memory that other clients n
   ok(!isCrowded());
   ok(sockets.some(({ isDestroyed }) => !isDestroyed));
 });
+
+test('the time that a change of the client id takes counts for the quota', () => {
+  const shard = new SmallShard();
+  setQuota(shard.image.quotas, { user: null }, 'request_percentage', 0.1);
+  const { quotas } = shard.image;
+  const entityOf = quotas.of.bind(quotas);
+  quotas.of = (parts) => {
+    if (parts.some(({ entityName }) => entityName === 'slow')) shard.nowMs += 50;
+    return entityOf(parts);
+  };
+  const socket = shard.connect();
+  const isReading = ['quick', 'slow'].map((clientId) => {
+    send(shard, socket, frameOf(apiVersionsRequest, 2, 1, {}, clientId));
+    return socket.isReading;
+  });
+  deepEqual(isReading, [true, false]);
+});
