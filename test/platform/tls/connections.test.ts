@@ -95,6 +95,7 @@ for (const [name, options] of Object.entries({ 'with fast paths': fastOptions, '
       await client.events.has('ended');
       assert.ok(client.bytes.equals(Buffer.concat(sent)));
       assert.equal(client.socket.write([Buffer.from('bye')], 1), true, 'a small write is done at once');
+      assert.deepEqual([client.socket.holdsWrittenBytes, server.socket.holdsWrittenBytes], [true, false]);
       client.socket.end();
       await Promise.all([client.events.has('closed'), server.events.has('closed')]);
       assert.deepEqual(server.events.seen.slice(-3), ['received', 'ended', 'closed']);
