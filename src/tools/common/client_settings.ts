@@ -4,6 +4,8 @@ import type { ClientOptions } from './client_arguments.ts';
 import { readLink } from './client_link.ts';
 import { readTextFile } from './text_file.ts';
 import { parseAddress, type Address } from '../../config/address.ts';
+import { NODE_KEYS } from '../../config/keys.ts';
+import { nearestName } from '../../config/nearest.ts';
 import type { ConfigEntry } from '../../config/origin.ts';
 import { BrokenProperties, readProperties } from '../../config/properties.ts';
 import { slipsOf } from '../../config/slips.ts';
@@ -21,17 +23,19 @@ export interface ClientSettings {
   readonly clusterSecret?: string;
 }
 
+type Warn = (sentence: string) => void;
+
 const DEFAULT_SERVER = '127.0.0.1:9092';
 /** Much shorter than the 30 s of Kafka's clients, because a person is waiting. */
 const REQUEST_TIMEOUT_MS = 5000;
 const REQUEST_TIMEOUT_MS_MAX = 2_147_483_647;
 
 /** Reads the options of a command, and the file that they name. Returns the errors if there are any. */
-export function clientSettingsOf(options: ClientOptions): ClientSettings | readonly string[] {
+export function clientSettingsOf(options: ClientOptions, warn: Warn = () => {}): ClientSettings | readonly string[] {
   const { commandConfig } = options;
-  if (commandConfig === null) return readClientSettings(options, null);
+  if (commandConfig === null) return readClientSettings(options, null, warn);
   const file = readTextFile(commandConfig);
-  return typeof file === 'string' ? [file] : readClientSettings(options, file);
+  return typeof file === 'string' ? [file] : readClientSettings(options, file, warn);
 }
 
 /**
@@ -41,10 +45,12 @@ export function clientSettingsOf(options: ClientOptions): ClientSettings | reado
 function readClientSettings(
   { servers, serversOption = '--bootstrap-server' }: ClientOptions,
   file: { readonly path: string; readonly text: string } | null,
+  warn: Warn,
 ): ClientSettings | readonly string[] {
   const errors: string[] = [];
   const parsed = file === null ? { entries: [] } : readProperties(file.text, file.path);
   if (parsed instanceof BrokenProperties) return [parsed.message];
+  warnOfMisspellings(parsed.entries, warn);
   // As in Java, the last value of a repeated key is used.
   const find = (name: string): ConfigEntry | undefined => parsed.entries.findLast((entry) => entry.name === name);
 
@@ -74,6 +80,17 @@ function readClientSettings(
   const clientId = find('client.id')?.text.trim() ?? 'millrace';
   const secret = find('millrace.cluster.secret');
   return { servers: addresses, link, clientId, requestTimeoutMs, ...(secret && { clusterSecret: secret.text }) };
+}
+
+/** Without such a key, the command falls back to a default, and then fails for a reason that seems to be another one. */
+function warnOfMisspellings(entries: readonly ConfigEntry[], warn: Warn): void {
+  const shared = NODE_KEYS.map(({ name }) => name).filter((name) => /^(?:ssl|sasl|security)\./.test(name));
+  const known = ['security.protocol', 'sasl.mechanism', ...shared];
+  for (const { name, origin } of entries) {
+    if (!/^s\w*\./.test(name) || known.includes(name)) continue;
+    const nearest = nearestName(name, known);
+    if (nearest !== null) warn(`${name} (${origin.place}) is ignored; did you mean ${nearest}?`);
+  }
 }
 
 function refusal(entry: ConfigEntry, requirement: string): string {

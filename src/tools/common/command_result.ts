@@ -29,7 +29,7 @@ export async function printResult(
   output: Output,
   execute: (settings: ClientSettings) => Promise<Result | string>,
 ): Promise<number> {
-  const settings = clientSettingsOf(client);
+  const settings = clientSettingsOf(client, (warning) => output.complain(`warning: ${visibleText(warning)}\n`));
   if (!('servers' in settings)) {
     for (const error of settings) output.complain(`error: ${visibleText(error)}\n`);
     return FAILED;

@@ -9,7 +9,7 @@ const EXIT_CODES = { healthy: 0, incomplete: 1, unreachable: 2, leaderless: 3 };
 
 /** Executes `millrace quorum status`. `terminal` is null if standard output is not one. Returns the exit code. */
 export async function quorumStatus(request: ClientOptions, output: Output, terminal: Terminal | null): Promise<number> {
-  const settings = clientSettingsOf(request);
+  const settings = clientSettingsOf(request, (warning) => output.complain(`warning: ${visibleText(warning)}\n`));
   if (!('servers' in settings)) {
     for (const error of settings) output.complain(`error: ${visibleText(error)}\n`);
     return EXIT_CODES.unreachable;

@@ -6,11 +6,11 @@ import { test } from 'node:test';
 import { clientOptionsOf } from '../../../src/tools/common/client_arguments.ts';
 import { clientSettingsOf } from '../../../src/tools/common/client_settings.ts';
 
-function settingsOf(text: string): ReturnType<typeof clientSettingsOf> {
+function settingsOf(text: string, warn?: (sentence: string) => void): ReturnType<typeof clientSettingsOf> {
   using directory = mkdtempDisposableSync(join(tmpdir(), 'millrace-client-'));
   const commandConfig = join(directory.path, 'client.properties');
   writeFileSync(commandConfig, text);
-  return clientSettingsOf({ servers: null, commandConfig, output: 'text' });
+  return clientSettingsOf({ servers: null, commandConfig, output: 'text' }, warn);
 }
 
 test('an error does not show a password that has slipped into the line of another setting', () => {
@@ -55,4 +55,13 @@ test('the login of a command can refer to secrets', () => {
   assert.partialDeepStrictEqual(settingsWith(`\${file:${path}:password}`), { clientId: 'millrace' });
   assert.match(String(settingsWith(`\${file:${path}:other}`)), /sasl\.jaas\.config \(\S+:3\) refers to .* no such key/);
   assert.match(String(settingsWith('${PASSWORD}')), /nothing replaces, in password/);
+});
+
+test('a misspelled key for security is warned of, and the other keys of clients are not', () => {
+  const misspelled = ['security.protocl', 'sasl.mechanisms', 'ssl.truststore.loction'];
+  const others = ['ssl.key.password', 'sasl.mechanism', 'session.timeout.ms', 'send.buffer.bytes', 'group.protocol'];
+  const meant: string[] = [];
+  const text = [...misspelled, ...others].map((name) => `${name}=x`).join('\n');
+  settingsOf(text, (sentence) => void meant.push(sentence.split('did you mean ').at(-1)!));
+  assert.deepEqual(meant, ['security.protocol?', 'sasl.mechanism?', 'ssl.truststore.location?']);
 });
