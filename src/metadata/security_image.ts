@@ -94,8 +94,14 @@ export class AclsImage {
 
   takeOver(next: AclsImage): void {
     for (const id of this.#entries.keys()) if (!next.#entries.has(id)) this.remove(id);
-    for (const entry of next.#entries.values()) this.add(entry);
+    // Indexing 100,000 ACLs again would block the thread for up to seconds.
+    for (const entry of next.#entries.values()) if (!isSameAcl(entry, this.#entries.get(entry.id))) this.add(entry);
   }
+}
+
+function isSameAcl(one: AccessControlEntryRecord, other: AccessControlEntryRecord | undefined): boolean {
+  const fields = Object.keys(one) as (keyof AccessControlEntryRecord)[];
+  return other !== undefined && fields.every((field) => one[field] === other[field]);
 }
 
 /** Delegation tokens by id (KIP-48). */
