@@ -98,6 +98,14 @@ const builtinsWithoutNamespace: Plugin = {
   }),
 };
 
+/** Node 24.0 never disposes of a `using` variable that a closure refers to. So closures get another variable. */
+const uncapturedUsing: Plugin = {
+  name: 'uncaptured using',
+  renderChunk: (code) => ({
+    code: code.replace(/^(\s*)((?:await )?using) ([\w$]+) = /gm, '$1let $3; $2 $3_disposed = $3 = '),
+  }),
+};
+
 /** Each file that the build depends on, as it was before its first use. A later edit makes the build stale. */
 const read: Record<string, unknown> = {};
 const noteRead = (path: string): void => void (read[path] ??= describe(path));
@@ -129,6 +137,7 @@ export default defineConfig(
     plugins: [
       ...(index === 0 ? [plainFiles] : []),
       builtinsWithoutNamespace,
+      uncapturedUsing,
       asciiOnly,
       record(index === bundles.length - 1),
     ],

@@ -41,6 +41,14 @@ for (const version of supported) {
     project.succeed([nodeOf(version), '--test', 'runners/node_test.mjs']);
   });
 
+  test(`Node ${version}: the connection that stores the users of an embedded broker is closed`, () => {
+    const program = `require('millrace').startBroker({ users: { a: 'secret' } }).then(async (broker) => {
+      while (process.getActiveResourcesInfo().includes('TCPSocketWrap')) await timers.promises.setTimeout(10);
+      await broker.stop();
+    })`;
+    project.succeed([nodeOf(version), '-e', program]);
+  });
+
   test(`Node ${version}: an embedded broker prints nothing`, () => {
     const program = "require('millrace').startBroker().then((broker) => broker.stop())";
     assert.equal(project.succeed([nodeOf(version), '-e', program]).output, '');
