@@ -1,5 +1,6 @@
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { test } from 'node:test';
+import { STANDARD_AUTHORIZER } from '../../src/config/authorizer_config.ts';
 import { describeAllowed, type ConfigKey } from '../../src/config/config_key.ts';
 import { NODE_KEYS, TOPIC_CONFIGS } from '../../src/config/keys.ts';
 import { InvalidValue, parseConfigValue } from '../../src/config/value.ts';
@@ -86,7 +87,10 @@ test('the error for an invalid value contains key, value, place and allowed valu
   let refused = 0;
   for (const key of NODE_KEYS) {
     for (const { text, allowed } of illegalTexts(key)) {
-      const { node, errors } = resolveFile(`\n${key.name}=${text}\n`);
+      // Only an authorizer reads this key.
+      const reader =
+        key.name === 'allow.everyone.if.no.acl.found' ? `authorizer.class.name=${STANDARD_AUTHORIZER}` : '';
+      const { node, errors } = resolveFile(`${reader}\n${key.name}=${text}\n`);
       equal(node, null);
       const error = errors.find((one) => one.startsWith(key.name)) ?? errors.join();
       for (const part of [key.name, text, 'server.properties:2', allowed]) {
