@@ -23,16 +23,25 @@ import { resolveNode } from '../config/sources.ts';
 import { ports } from '../seeds/members/admission_world.ts';
 
 const ISSUED = { ...NO_CERTIFICATE, certificate: 'the certificate', trusted: 'the authority' };
+const REJECTED = { ...NO_CERTIFICATE, errorCode: JoinError.WRONG_PROOF, errorMessage: 'No\nway.' };
 
-/** Asks a server with an unknown certificate, which proves its response with this token and channel binding. */
-async function outcomeWith(tokenSecret: string, bindingOf: (own: Uint8Array) => Uint8Array): Promise<string> {
+/**
+ * Asks a server with an unknown certificate, which proves its response with this token and channel binding.
+ *
+ * @param rejected the request that the server rejects: 0 for the one without a proof, 1 for the other
+ */
+async function outcomeWith(
+  tokenSecret: string,
+  bindingOf: (own: Uint8Array) => Uint8Array,
+  rejected = -1,
+): Promise<string> {
   const verifier = new Verifier(ports, new Proofs(ports, keyOfToken(ports, tokenSecret)).verifierFor('salt'));
   const serve = (socket: TLSSocket): void => {
     const binding = bindingOf(socket.exportKeyingMaterial(32, 'EXPORTER-Channel-Binding', Buffer.alloc(0)));
     const responses = [
       { ...NO_CERTIFICATE, errorCode: JoinError.NEEDS_PROOF, salt: 'salt' },
       { ...ISSUED, proof: verifier.authenticate(binding, factsOfCertificate(ISSUED)) },
-    ];
+    ].map((response, at) => (at === rejected ? REJECTED : response));
     socket.on('error', () => {});
     // The client sends one small request at a time, so each arrives in one piece.
     socket.on('data', (frame: Buffer) => {
@@ -66,4 +75,8 @@ test('a new node trusts an authority only if the server proves the token for thi
   deepEqual(await outcomeWith('secret', (own) => own), 'the authority');
   deepEqual(await outcomeWith('guess', (own) => own), unproven);
   deepEqual(await outcomeWith('secret', (own) => own.toReversed()), unproven);
+});
+
+test('a new node passes on why a server has rejected its token, without control characters', async () => {
+  for (const rejected of [0, 1]) deepEqual(await outcomeWith('secret', (own) => own, rejected), 'says: No\\nway.');
 });

@@ -360,6 +360,9 @@ test('a new certificate must keep the subject and the hosts, and the nodes must 
   assert.match(problem({ keys: fixtureKeys('ec') }, false), /would not trust the new certificate/);
   assert.match(problem({ trust: settings().trust }), /new trust store lacks/);
   assert.equal(problem({ keys: fixtureKeys('ec') }, false, false), 'null');
+  const expired = settings({ keys: keysOf(await issue('CN=a', -1)), trust });
+  const rules = { settings: expired, keepsSubject: true, keepsHosts: true, isBetweenNodes: true };
+  assert.equal(network.checkTls(old, rules), null, 'a certificate that has expired can be replaced');
 });
 
 test('a node is told once that its certificate allows only servers, and does not change to such a one', () => {
