@@ -141,7 +141,7 @@ export class TlsContext {
     if (acceptsAnyServer === true && pins.length === 0) return null;
     const isPinEnough = pins.length > 0 && trust === null;
     if (!stream.authorized && !isPinEnough) {
-      const hint = trust === null ? '; ssl.truststore.location is not set, so only public authorities count' : '';
+      const hint = trust === null ? WITHOUT_TRUST_STORE : '';
       return describeRejection('server', stream) + hint;
     }
     if (pins.length > 0 && !provenPart(chainOf(stream)).some((certificate) => pins.includes(pinOf(certificate)))) {
@@ -160,3 +160,6 @@ function chainOf(stream: TLSSocket): X509Certificate[] {
   for (const link of links) if ('issuerCertificate' in link) links.add(link.issuerCertificate);
   return [...links].filter((link) => 'raw' in link).map(({ raw }) => new (lateCrypto().X509Certificate)(raw));
 }
+
+const WITHOUT_TRUST_STORE =
+  '; only public authorities count, because ssl.truststore.location is not set (for an OAuth issuer, in the login module)';

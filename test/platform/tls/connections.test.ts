@@ -179,7 +179,7 @@ test("a client checks the server's authority and host name", async (t) => {
   assert.match(await seenBy('client', settings({ checksHostName: false })), /not signed by an authority/);
   assert.match(
     await seenBy('client', settings({ trust: null, checksHostName: false })),
-    /not signed by an authority.*truststore\.location is not set/,
+    /not signed by an authority.*truststore\.location is not set .*login module/,
   );
   assert.match(
     await seenBy('client', settings({ trust })),
