@@ -10,6 +10,7 @@ import {
   type ApiVersionsResponse,
 } from '../protocol/schema/18_api_versions.ts';
 import type { ApiHandler, ApiHost, NodeView } from './host.ts';
+import { responder } from './login_response.ts';
 import type { Request } from './request.ts';
 import { apiTable } from './table.ts';
 
@@ -21,7 +22,7 @@ import { apiTable } from './table.ts';
  *
  *     served by  this shard alone
  *     bound      the frame
- *     errors     INVALID_REQUEST REBOOTSTRAP_REQUIRED UNSUPPORTED_VERSION
+ *     errors     INVALID_REQUEST REBOOTSTRAP_REQUIRED UNSUPPORTED_VERSION ILLEGAL_SASL_STATE
  */
 export const apiVersionsHandler: ApiHandler = {
   handle(request: Request, host: ApiHost): void {
@@ -65,6 +66,14 @@ export function respondToUnsupportedApiVersions(request: Request, host: ApiHost)
     apiKeys: [{ apiKey: request.apiKey, minVersion: entry.minVersion, maxVersion: entry.maxVersion }],
   });
   host.complete(request);
+}
+
+/** Rejects ApiVersions in the middle of a SASL exchange. As in Kafka, the login fails and the client is told why. */
+export function rejectApiVersionsInExchange(request: Request, host: ApiHost, why: string): void {
+  const respond = responder(request, host, (errorCode: ErrorCode) =>
+    codecOf(apiVersionsResponse).encode(host.beginResponse(request), request.apiVersion, { errorCode, apiKeys: [] }),
+  );
+  request.origin.login!.breakOff(why, () => respond(ErrorCode.ILLEGAL_SASL_STATE));
 }
 
 type Features = Pick<ApiVersionsResponse, 'supportedFeatures' | 'finalizedFeatures' | 'finalizedFeaturesEpoch'>;

@@ -1,7 +1,7 @@
 import { ByteReader } from '../base/bytes.ts';
 import { apiTable, NOT_SERVED, type ApiEntry } from '../api/table.ts';
 import type { Request } from '../api/request.ts';
-import { respondToUnsupportedApiVersions } from '../api/18_api_versions.ts';
+import { rejectApiVersionsInExchange, respondToUnsupportedApiVersions } from '../api/18_api_versions.ts';
 import { logUnservedApi } from '../api/unserved.ts';
 import { ApiKey } from '../protocol/api_keys.ts';
 import { ErrorCode } from '../protocol/errors.ts';
@@ -192,7 +192,10 @@ export class Dispatcher {
     this.#requestCounts.add(kindOf(verdict, entry, header.apiVersion));
     const refusal = login === null ? null : login.refusal(header.apiKey, api.nowMs);
     if (refusal !== null) {
-      api.closeConnection(request, refusal);
+      const isApiVersions = verdict === ErrorCode.NONE && header.apiKey === ApiKey.ApiVersions;
+      if (isApiVersions && login!.isExchanging && serves(entry!, header.apiVersion)) {
+        rejectApiVersionsInExchange(request, api, refusal);
+      } else api.closeConnection(request, refusal);
     } else if (verdict === ErrorCode.INVALID_REQUEST || entry === undefined) {
       if (verdict !== ErrorCode.INVALID_REQUEST) logUnservedApi(request, api);
       api.closeConnection(request, describeRejection(verdict, header, entry));

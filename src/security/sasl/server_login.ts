@@ -67,6 +67,11 @@ export class ServerLogin {
     return this.#stage === 'complete';
   }
 
+  /** True between SaslHandshake and the last token. */
+  get isExchanging(): boolean {
+    return this.#stage === 'exchange';
+  }
+
   /** True while the next frame is a token without a header. It counts as a SaslAuthenticate request. */
   get expectsBareToken(): boolean {
     return this.#stage === 'exchange' && this.#exchange!.isBare;
@@ -145,6 +150,11 @@ export class ServerLogin {
       const isSilent = errorCode !== ErrorCode.NONE || (endsSilently && this.isComplete && authBytes.length === 0);
       respond(isSilent ? null : authBytes);
     });
+  }
+
+  /** Fails the exchange that is under way. Calls `respond` once, at once or in a later event. */
+  breakOff(why: string, respond: () => void): void {
+    this.#fail(null, this.#exchange!.mechanism.name, why, respond);
   }
 
   /** Called when the connection has closed. */

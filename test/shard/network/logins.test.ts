@@ -93,6 +93,17 @@ test('after a wrong password, the client gets the error late, and nothing behind
   shard.assertIdle();
 });
 
+test('ApiVersions in the middle of a login gets an error, and nothing behind it is served', () => {
+  const shard = new SecureShard();
+  const socket = shard.connect();
+  assert.deepEqual(idsOf(shard.send(socket, handshake(), VERSIONS, authenticate(ALICE), METADATA)), [2]);
+  shard.pass(100);
+  assert.deepEqual(shard.send(socket).map(errorOf), [ErrorCode.ILLEGAL_SASL_STATE]);
+  assert.ok(socket.hasEnded);
+  socket.close();
+  shard.assertIdle();
+});
+
 test('a client that leaves while its failure is held back leaves no request behind', () => {
   const shard = new SecureShard();
   const socket = shard.connect();
