@@ -5,6 +5,7 @@ import type { ReplicaKey } from '../../src/consensus/replica_key.ts';
 import type { QuorumVoter } from '../../src/consensus/voter.ts';
 import { METADATA_VERSION_MAX } from '../../src/metadata/features.ts';
 import { KRAFT_VERSIONS } from '../../src/metadata/quorum_voters.ts';
+import type { MetadataRecord } from '../../src/metadata/records.ts';
 import { DiskError } from '../../src/port/disk.ts';
 import { formatDirectory } from '../../src/log-dirs/format_directory.ts';
 import { bootstrapRecords } from '../../src/log-dirs/format_facts.ts';
@@ -33,6 +34,8 @@ export interface ClusterLayout {
   readonly namesVoters?: boolean;
   /** Whether all threads and disks are fast, unless a fault strikes. Otherwise that is drawn for each node. */
   readonly isBrisk?: boolean;
+  /** More first records of the metadata log, such as users. */
+  readonly firstRecords?: readonly MetadataRecord[];
   /** Returns how a node belongs to its cluster, if that was formed by seeds. */
   joiningOf?(index: number): JoiningConfig;
 }
@@ -46,6 +49,7 @@ export class ClusterNodes {
   readonly #world: World;
   readonly #internet: Internet;
   readonly #configOf: (at: number, more: readonly string[]) => NodeConfig;
+  readonly #bootstrap: readonly MetadataRecord[];
   readonly #plans: FaultPlan[] = [];
   /** The present log directory of each node. */
   readonly #directoryIds = new Map<SimNode, Uuid>();
@@ -56,6 +60,7 @@ export class ClusterNodes {
     this.namesVoters = namesVoters;
     this.#world = world;
     this.#internet = internet;
+    this.#bootstrap = [...bootstrapRecords(), ...(layout.firstRecords ?? [])];
     const names = Array.from({ length: voterCount + observerCount }, (_, at) => `node-${at + 1}`);
     const founders = names.slice(0, voterCount).map((name, at) => founder(at + 1, name, namesVoters ? random : null));
     const servers = names.map((name) => `${name}:${controllerPort}`).join();
@@ -181,7 +186,7 @@ export class ClusterNodes {
       clusterId: 'simulated-cluster',
       nodeId,
       isController: isVoter || founders !== null,
-      bootstrap: bootstrapRecords(),
+      bootstrap: this.#bootstrap,
       metadataVersion: METADATA_VERSION_MAX,
       voterEndpoints: null,
       initialControllers: isVoter ? founders : null,

@@ -17,6 +17,7 @@ import { SimClock, WallTime } from './ports/sim_clock.ts';
 import { simDigests } from './ports/sim_digests.ts';
 import { SimDisk } from './ports/sim_disk.ts';
 import { SimEntropy } from './ports/sim_entropy.ts';
+import type { SimIssuer } from './ports/sim_issuer.ts';
 import { simKernels } from './ports/sim_kernels.ts';
 import { SimLog } from './ports/sim_log.ts';
 import { simLogins } from './ports/sim_logins.ts';
@@ -101,6 +102,8 @@ export class SimNode {
   ended: () => void = () => {};
   /** Called before each start, while the node is still down. */
   starting: () => void = () => {};
+  /** The issuer of OAuth tokens that the next process finds. */
+  issuer: SimIssuer | null = null;
   starts = 0;
   /** When the last process became ready. */
   upSinceMs = 0;
@@ -266,7 +269,7 @@ export class SimNode {
       background,
       clock,
       digests: simDigests,
-      ...simLogins(clock),
+      ...simLogins(clock, this.issuer),
       disk: this.disk.portFor(thread),
       network: new SimNetwork(this.host, thread),
       threads: new SimThreads(process, thread, program),

@@ -1,3 +1,4 @@
+import { encodeBase64 } from '../../../src/base/base64.ts';
 import { viewOf } from '../../../src/base/bytes.ts';
 import { NO_NODE, type ReplicaKey } from '../../../src/consensus/replica_key.ts';
 import type { BrokerImage } from '../../../src/metadata/cluster_image.ts';
@@ -34,6 +35,8 @@ export class MetadataTruth {
   compared = 0;
   /** Number of snapshots that have replaced the log of a follower. */
   installed = 0;
+  /** Called after each batch that is added to the truth. */
+  changed: () => void = () => {};
   readonly voters: VoterTruth;
   readonly #world: World;
   readonly #nodes: ReadonlyMap<string, SimNode>;
@@ -220,6 +223,7 @@ export class MetadataTruth {
     for (const { name } of this.#image.topics()) this.topics.add(name);
     for (const { entries } of this.#image.configs.resources()) for (const [, value] of entries) this.values.add(value);
     this.#checkBrokers();
+    this.changed();
     this.voters.commit(bytes);
     const lacks = (voter: ReplicaKey): boolean => {
       const replica = this.voters.nodeOf(voter);
@@ -267,6 +271,14 @@ function describe(image: MetadataImage): string {
     lines.push(`broker ${id} ${epoch} ${isFenced} ${isInControlledShutdown}`);
   }
   for (const { id, incarnationId } of cluster.controllers.values()) lines.push(`controller ${id} ${incarnationId}`);
+  for (const id of image.acls.entries.keys()) lines.push(`acl ${id}`);
+  for (const { name, mechanism, salt } of image.scram.credentials()) {
+    lines.push(`user ${name} ${mechanism} ${encodeBase64(salt)}`);
+  }
+  for (const { tokenId, owner } of image.tokens.tokens.values()) lines.push(`token ${tokenId} ${owner}`);
+  for (const { parts, values } of image.quotas.entities()) {
+    for (const [key, value] of values) lines.push(`quota ${JSON.stringify(parts)} ${key}=${value}`);
+  }
   if (features.metadataVersion > 0) lines.push(`version ${features.metadataVersion}`);
   if (nextProducerId > 0) lines.push(`producers ${nextProducerId}`);
   return lines.toSorted().join('; ');

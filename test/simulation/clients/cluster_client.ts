@@ -3,8 +3,8 @@ import { ErrorCode } from '../../../src/protocol/errors.ts';
 import { metadataRequest, metadataResponse, type MetadataResponse } from '../../../src/protocol/schema/03_metadata.ts';
 import type { Decoded, Encodable, Fields, Message } from '../../../src/protocol/schema_language.ts';
 import { clientPort } from '../product.ts';
-import type { ClientHost, TopicTarget } from './client_host.ts';
-import { SimClientConnection, type Call } from './sim_client.ts';
+import { connectFrom, type ClientHost, type TopicTarget } from './client_host.ts';
+import type { Call, ClientConnection } from './sim_client.ts';
 
 export interface ClusterTopic extends TopicTarget {
   readonly replicas: number;
@@ -28,7 +28,7 @@ export interface LeaderHint {
 
 /** One connection to a broker, with the requests that wait until it is open. */
 interface Link {
-  readonly connection: SimClientConnection;
+  readonly connection: ClientConnection;
   /** Differs for all connections of the client. */
   readonly number: number;
   isOpened: boolean;
@@ -173,11 +173,10 @@ export class ClusterClient {
   #linkTo(host: string, name = host): Link {
     const known = this.#links.get(name);
     if (known !== undefined) return known;
-    const { world, network } = this.machine;
     const passOn = (): void => {
       for (const send of link.waiting.splice(0)) send();
     };
-    const connection = new SimClientConnection(world, network, { host, port: clientPort }, this.#name, {
+    const connection = connectFrom(this.machine, { host, port: clientPort }, this.#name, {
       opened: () => {
         link.isOpened = true;
         passOn();

@@ -1,5 +1,6 @@
 import type { SeededRandom } from '../random.ts';
 import type { Finding } from '../checkers/checkers.ts';
+import type { Dial } from './client_host.ts';
 import { ClusterClient, type ClusterTopic } from './cluster_client.ts';
 import { ClusterConsumer, type ClusterConsumerOptions } from './cluster_consumer.ts';
 import { ClusterProducer, type ClusterProducerOptions } from './cluster_producer.ts';
@@ -20,6 +21,8 @@ export interface ClusterWorkloadOptions {
   readonly consumers: readonly ClusterConsumerOptions[];
   /** Number of replicas of the topic for `SimTopicCycle`; 0 for no such client. */
   readonly cycleReplicas: number;
+  /** How the clients connect, if they must log in. */
+  readonly dial?: Dial;
 }
 
 /** Time limit for each step after the faults. */
@@ -146,17 +149,17 @@ export class ClusterWorkload {
   }
 
   /** Returns a client with a machine of its own. */
-  client(name: string): ClusterClient {
-    return new ClusterClient(this.#machine(name), name, this.#brokers);
+  client(name: string, dial?: Dial): ClusterClient {
+    return new ClusterClient(this.#machine(name, dial), name, this.#brokers);
   }
 
-  #machine(name: string): ClusterClient['machine'] {
+  #machine(name: string, dial = this.#options.dial): ClusterClient['machine'] {
     const world = this.#world;
     const host = this.#internet.host(name);
     this.hosts.push(host);
     const thread = new SimThread(world, name);
     const clock = new SimClock(thread, new WallTime(world));
-    return { world, network: new SimNetwork(host, thread), clock, history: this.history };
+    return { world, network: new SimNetwork(host, thread), clock, history: this.history, dial };
   }
 }
 

@@ -1,8 +1,8 @@
 import { ErrorCode } from '../../../src/protocol/errors.ts';
 import { metadataRequest, metadataResponse } from '../../../src/protocol/schema/03_metadata.ts';
 import { createTopicsRequest, createTopicsResponse } from '../../../src/protocol/schema/19_create_topics.ts';
-import type { ClientHost, TopicTarget } from './client_host.ts';
-import { SimClientConnection } from './sim_client.ts';
+import { connectFrom, type ClientHost, type TopicTarget } from './client_host.ts';
+import type { ClientConnection } from './sim_client.ts';
 
 export interface TopicWanted {
   readonly name: string;
@@ -21,7 +21,7 @@ export class SimAdmin {
   problem: string | null = null;
   readonly #host: Omit<ClientHost, 'topics'>;
   readonly #wanted: readonly TopicWanted[];
-  #connection: SimClientConnection | null = null;
+  #connection: ClientConnection | null = null;
 
   constructor(host: Omit<ClientHost, 'topics'>, wanted: readonly TopicWanted[]) {
     this.#host = host;
@@ -33,8 +33,8 @@ export class SimAdmin {
   }
 
   start(): void {
-    const { world, network, target, clock } = this.#host;
-    this.#connection = new SimClientConnection(world, network, target(), 'admin', {
+    const { target, clock } = this.#host;
+    this.#connection = connectFrom(this.#host, target(), 'admin', {
       opened: () => this.#create(),
       closed: () => {
         this.#connection = null;

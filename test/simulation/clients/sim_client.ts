@@ -1,5 +1,6 @@
 import { ByteReader, ByteWriter } from '../../../src/base/bytes.ts';
 import type { Network, Socket, SocketEvents } from '../../../src/port/network.ts';
+import type { TlsSettings } from '../../../src/port/tls.ts';
 import type { ApiKey } from '../../../src/protocol/api_keys.ts';
 import { codecOf } from '../../../src/protocol/codec.ts';
 import { beginFrame, endFrame } from '../../../src/protocol/framing.ts';
@@ -71,6 +72,7 @@ export class SimClientConnection implements ClientConnection, SocketEvents {
     target: { readonly host: string; readonly port: number },
     clientId: string,
     events: ConnectionEvents,
+    tls: TlsSettings | null = null,
   ) {
     this.#world = world;
     this.#clientId = clientId;
@@ -78,7 +80,7 @@ export class SimClientConnection implements ClientConnection, SocketEvents {
     this.#closed = events.closed;
     this.#landing = new Uint8Array(world.random.pick([500, 4000, 65_536]));
     this.#nextCorrelationId = world.random.between(0, 1_000_000);
-    this.#socket = network.connect(target.host, target.port, this);
+    this.#socket = network.connect(target.host, target.port, this, tls);
   }
 
   get isOpen(): boolean {

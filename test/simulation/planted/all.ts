@@ -38,6 +38,7 @@ import { requestGivenBackTwice } from './request_given_back_twice.ts';
 import { sessionEpochIgnored } from './session_epoch_ignored.ts';
 import { throttleForgotten } from './throttle_forgotten.ts';
 import { movedBeforeAnswered } from './moved_before_answered.ts';
+import { securityBugs } from '../security/planted_bugs.ts';
 import { transactionBugs } from '../transactions/planted_bugs.ts';
 import { truncationBugs } from './truncation_bugs.ts';
 import { tornTailKept } from './torn_tail_kept.ts';
@@ -87,6 +88,7 @@ export const allPlantedBugs: readonly PlantedBug[] = [
   ...replicationBugs,
   ...transactionBugs,
   ...operationsBugs,
+  ...securityBugs,
 ];
 
 export function plantedBugNamed(name: string): PlantedBug | null {

@@ -16,6 +16,7 @@ import { operationsSuite } from '../operations/suite.ts';
 import { producersSuite } from './producers.ts';
 import { quorumSuite } from './quorum.ts';
 import { ringsSuite } from './rings.ts';
+import { securitySuite } from '../security/suite.ts';
 import { transactionsSuite } from '../transactions/suite.ts';
 
 /** All suites, in the order in which they run. */
@@ -38,6 +39,7 @@ export const allSuites: readonly Suite[] = [
   replicationSuite,
   transactionsSuite,
   operationsSuite,
+  securitySuite,
   nodeSuite,
   powerSuite,
   unsyncedPowerSuite,

@@ -202,7 +202,7 @@ function slowDown(nodes: ClusterNodes, truth: MetadataTruth, dice: SeededRandom)
 const DEADLY: readonly FaultKind[] = ['kill', 'kill in a call', 'thread death', 'write error', 'sync error'];
 
 /** @param isPatient whether followers may lag for so long that a leader with a slow disk can hand over before */
-function drawReplication(random: SeededRandom, isPatient: boolean): string[] {
+export function drawReplication(random: SeededRandom, isPatient: boolean): string[] {
   const lagMsMax = random.pick([1000, 5000]);
   return [
     `min.insync.replicas=${MIN_IN_SYNC}`,
@@ -214,7 +214,7 @@ function drawReplication(random: SeededRandom, isPatient: boolean): string[] {
 }
 
 /** Checks the cluster after the faults. In some of the runs, also restarts all nodes and reads everything again. */
-function finish(
+export function finish(
   world: World,
   nodes: ClusterNodes,
   workload: ClusterWorkload,
