@@ -162,6 +162,12 @@ suite('the description of a config', () => {
     assert.deepEqual([unknown!.name, unknown!.value, unknown!.isSensitive], ['plug.in', null, true]);
   });
 
+  test('the throttle of moves between log directories is shown with its value, and can change', () => {
+    const name = 'replica.alter.log.dirs.io.max.bytes.per.second';
+    const { value, readOnly, isSensitive } = named(descriptions({ node: { [name]: '16800' } }).ofNode(), name);
+    assert.deepEqual([value, readOnly, isSensitive], ['16800', false, false]);
+  });
+
   test('configs that cannot change at run time are read-only', () => {
     const described = descriptions({}).ofNode();
     assert.equal(named(described, 'num.partitions').readOnly, true);

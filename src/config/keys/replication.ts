@@ -30,12 +30,21 @@ export const STORED_KEYS = [
   ['follower.replication.throttled.rate', 'LONG', '9223372036854775807', atLeast(0), 'MEDIUM', 'cluster-wide'],
   ['leader.replication.throttled.rate', 'LONG', '9223372036854775807', atLeast(0), 'MEDIUM', 'cluster-wide'],
   ['millrace.default.replication.factor', 'INT', null, atLeast(1), 'MEDIUM', 'cluster-wide'],
+  [
+    'replica.alter.log.dirs.io.max.bytes.per.second',
+    'LONG',
+    '9223372036854775807',
+    atLeast(0),
+    'MEDIUM',
+    'cluster-wide',
+  ],
 ] as const satisfies readonly BrokerRow[];
 
-export const STORED_EFFECTS: Readonly<Record<(typeof STORED_KEYS)[number][0], string>> = {
+export const STORED_EFFECTS: Readonly<Record<(typeof STORED_KEYS)[number][0], string | null>> = {
   'follower.replication.throttled.rate':
     'Bytes per second that this node fetches of follower.replication.throttled.replicas.',
   'leader.replication.throttled.rate':
     'Bytes per second that this node sends of leader.replication.throttled.replicas.',
   'millrace.default.replication.factor': 'Takes the place of default.replication.factor on nodes that do not set it.',
+  'replica.alter.log.dirs.io.max.bytes.per.second': null,
 };
