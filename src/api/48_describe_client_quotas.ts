@@ -76,7 +76,9 @@ function rejectionOf(components: readonly Component[]): { errorCode: ErrorCode; 
     }
     types.add(entityType);
   }
-  return types.has(IP) && types.size > 1 ? invalid(ADDRESS_NOT_ALONE) : null;
+  return types.has(IP) && types.size > 1
+    ? invalid(`Invalid entity filter component combination: ${ADDRESS_NOT_ALONE}`)
+    : null;
 }
 
 /** Match types. Between them, 1 asks for the default entity. */

@@ -81,7 +81,7 @@ export function isEntityType(type: string): boolean {
 }
 
 export const UNKNOWN_ENTITY_TYPE = `The type of an entity must be ${USER}, ${CLIENT_ID} or ${IP}.`;
-export const ADDRESS_NOT_ALONE = `An entity of the type ${IP} cannot be combined with a user or a client id.`;
+export const ADDRESS_NOT_ALONE = `the type ${IP} cannot be combined with a user or a client id.`;
 
 const DEFAULT_USER: QuotaEntityPart = { entityType: USER, entityName: null };
 const DEFAULT_CLIENT: QuotaEntityPart = { entityType: CLIENT_ID, entityName: null };

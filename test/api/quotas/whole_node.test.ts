@@ -251,6 +251,10 @@ test('quotas are described by name, as the default, or by type; validating and r
     [[1, 3], [1], [2], [1, 2, 3]],
   );
   deepEqual([found(0, null, false), found(1, 'a', false), found(3, null, false)], [undefined, undefined, undefined]);
+  const components = ['ip', 'user'].map((entityType) => ({ entityType, matchType: 2, match: null }));
+  const mixed = machine.ask(call, { components, strict: false });
+  equal(mixed.errorCode, ErrorCode.INVALID_REQUEST);
+  ok(mixed.errorMessage!.startsWith('Invalid entity filter component combination: '));
   alter(machine, { user: 'a' }, 'producer_byte_rate', null);
   equal(machine.ask(call, { components: [], strict: false }).entries!.length, 3);
 });
