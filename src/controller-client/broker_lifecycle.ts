@@ -220,7 +220,10 @@ export class BrokerLifecycle {
   }
 
   #answered({ number, response }: Answered, nowMs: number, effects: BrokerEffect[]): void {
-    if (!this.#exchange.end(number)) return;
+    // A slow controller may answer each registration only after it was repeated. A repetition keeps the epoch.
+    const isAccepted = response?.apiKey === ApiKey.BrokerRegistration && response.body.errorCode === ErrorCode.NONE;
+    if (isAccepted && !this.#hasRegistered) this.#exchange.abandon();
+    else if (!this.#exchange.end(number)) return;
     if (response?.apiKey === ApiKey.BrokerRegistration) this.#takeRegistration(response.body, nowMs, effects);
     else if (response?.apiKey === ApiKey.BrokerHeartbeat) this.#takeHeartbeat(response.body, nowMs, effects);
     else this.#exchange.repeat(nowMs);

@@ -34,6 +34,11 @@ export class Exchange {
     return true;
   }
 
+  /** The open request is no longer needed. Its response will count as too late. */
+  abandon(): void {
+    this.#isOpen = false;
+  }
+
   /** The request has succeeded. The next one is due after `delayMs`. */
   continueAfter(delayMs: number, nowMs: number): void {
     this.#failures = 0;

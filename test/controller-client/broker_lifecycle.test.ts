@@ -221,6 +221,21 @@ test('a registered broker survives any absence of the controllers, but not a sec
   equal(broker.told.at(-1)?.kind, 'failed');
 });
 
+test('a broker starts although the controller answers each registration only after it was repeated', () => {
+  const broker = new Broker();
+  const answer = (number: number, errorCode: ErrorCode): void => {
+    const body = { throttleTimeMs: 0, errorCode, brokerEpoch: 20 };
+    broker.step({ kind: 'answered', number, response: { apiKey: ApiKey.BrokerRegistration, body } });
+  };
+  for (let repetitions = 0; repetitions < 3; repetitions++) broker.wait();
+  answer(1, ErrorCode.DUPLICATE_BROKER_REGISTRATION);
+  answer(2, ErrorCode.NONE);
+  equal(broker.heartbeat?.brokerEpoch, 20);
+  answer(3, ErrorCode.NONE);
+  answer(4, ErrorCode.NONE);
+  deepEqual(broker.told, [{ kind: 'registered', epoch: 20 }]);
+});
+
 test('a lost request is repeated in time for the session, and its late response is ignored', () => {
   const broker = new Broker();
   broker.start();
