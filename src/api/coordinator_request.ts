@@ -1,4 +1,4 @@
-import type { ByteReader, ByteWriter } from '../base/bytes.ts';
+import { LONG_NAME_BYTES, LONG_NAMES_MAX, type ByteReader, type ByteWriter } from '../base/bytes.ts';
 import { clientCall, type CallHeader, type ClientIdentity } from '../calls/call_header.ts';
 import type { CallKind, EncodedCall } from '../calls/call_kind.ts';
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../metadata/topic_image.ts';
@@ -27,9 +27,9 @@ type Authorize<Q extends Fields, R extends Fields> = (
 
 /**
  * Returns the handler of an API whose requests concern one group or one transactional id, as the route of `kind` says.
- * Without an authorizer, this shard decodes only that key. Unless something is denied, it sends the unchanged bytes of
- * the request to the key's coordinator, and the unchanged bytes of the response to the client. Coordinators check no
- * permissions.
+ * Without an authorizer, this shard decodes only that key, unless the request is large enough to have too many long
+ * names. Unless something is denied, it sends the unchanged bytes of the request to the key's coordinator, and the
+ * unchanged bytes of the response to the client. Coordinators check no permissions.
  *
  * @param authorize called only if there is an authorizer
  * @param keyPosition number of strings in the request before the key
@@ -53,10 +53,10 @@ export function coordinatorHandler<Q extends Fields, R extends Fields>(
       for (let at = 0; at <= keyPosition; at++) key = apiVersion >= flexibleFrom ? body.compactString() : body.string();
       if (body.failed) return host.closeConnection(request, `a malformed ${name} request`);
       let restriction: Restriction<Q, R> | null = null;
-      if (host.authorizer.isEnabled) {
+      if (host.authorizer.isEnabled || bodyEnd - bodyStart > LONG_NAMES_MAX * LONG_NAME_BYTES) {
         const decoded = codecOf(message).decode(host.body(request), apiVersion);
         if (decoded === null) return host.closeConnection(request, `a malformed ${name} request`);
-        restriction = authorize(decoded, request, host);
+        if (host.authorizer.isEnabled) restriction = authorize(decoded, request, host);
       }
       if (restriction !== null && 'response' in restriction) return respond(request, host, restriction.response);
       const part = restriction;

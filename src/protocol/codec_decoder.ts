@@ -1,4 +1,4 @@
-import { TAGGED_FIELDS_MAX } from '../base/bytes.ts';
+import { LONG_NAME_BYTES, TAGGED_FIELDS_MAX } from '../base/bytes.ts';
 import type { Field, Fields } from './schema_language.ts';
 import type { Layout } from './codec_layout.ts';
 
@@ -126,6 +126,9 @@ class DecoderSource {
         // A compact length could be larger than the int16 of classic strings. Kafka rejects such strings too.
         if (field.kind === 'string' && this.#layout.compact(field)) {
           this.#line(`if (${length} > 0x7fff) return fail(reader);`);
+        }
+        if (field.kind === 'string' && field.options.content !== true) {
+          this.#line(`if (${length} > ${LONG_NAME_BYTES} && --reader.longNamesLeft < 0) return fail(reader);`);
         }
         if (field.kind === 'string') this.#line(`${variable} = text(reader, bytes, p, ${length});`);
         else {

@@ -65,6 +65,8 @@ export interface FieldOptions<Default> {
   readonly entity?: EntityKind;
   /** True for a field of the key that identifies an element of an array. No two elements have the same key. */
   readonly mapKey?: boolean;
+  /** True for a string that is stored but never looked up. It does not count for `LONG_NAMES_MAX`. */
+  readonly content?: true;
   /** `false` if the field has a classic length, not a compact one, even in flexible versions. */
   readonly flexible?: false;
 }

@@ -7,7 +7,7 @@ import type { ReplicationQuota } from '../api/fetch/replication_quota.ts';
 import type { ClientQuotas } from '../api/quotas/client_quotas.ts';
 import type { Request } from '../api/request.ts';
 import { assert } from '../base/assert.ts';
-import { ByteReader, type ByteWriter } from '../base/bytes.ts';
+import { ByteReader, LONG_NAME_BYTES, LONG_NAMES_MAX, type ByteWriter } from '../base/bytes.ts';
 import { empty } from '../base/empty.ts';
 import { TimerQueue } from '../base/timer_queue.ts';
 import type { CallHeader } from '../calls/call_header.ts';
@@ -149,7 +149,9 @@ export class Requests implements ApiHost, AppendSink {
   }
 
   body(request: Request): ByteReader {
-    return this.#body.reset(this.arenaView, this.arenaBytes, request.bodyStart, request.bodyEnd);
+    const body = this.#body.reset(this.arenaView, this.arenaBytes, request.bodyStart, request.bodyEnd);
+    body.longNamesLeft = LONG_NAMES_MAX;
+    return body;
   }
 
   beginResponse(request: Request): ByteWriter {
@@ -237,6 +239,11 @@ export class Requests implements ApiHost, AppendSink {
   closeConnection(request: Request, why: string): void {
     request.done = true;
     request.closes = true;
+    // A handler knows only that its request could not be decoded.
+    if (this.#body.longNamesLeft < 0 && this.#body.end === request.bodyEnd) {
+      this.#body.longNamesLeft = 0;
+      why += `: it has more than ${LONG_NAMES_MAX} names of over ${LONG_NAME_BYTES} bytes; split it`;
+    }
     if (!request.isAbandoned) this.#options.connections.dropInTurn(request.origin as Connection, why);
   }
 

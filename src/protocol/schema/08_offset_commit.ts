@@ -28,7 +28,7 @@ export const offsetCommitRequest = message('OffsetCommitRequest', {
         committedOffset: int64(),
         committedLeaderEpoch: int32({ versions: '6+', default: -1, ignorable: true }),
         /** Any text that the client wants to store with the offset. */
-        committedMetadata: string({ nullable: '0+' }),
+        committedMetadata: string({ nullable: '0+', content: true }),
       }),
     }),
   },

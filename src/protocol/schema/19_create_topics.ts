@@ -25,7 +25,7 @@ export const createTopicsRequest = message('CreateTopicsRequest', {
       }),
       configs: array({
         name: string({ mapKey: true }),
-        value: string({ nullable: '0+' }),
+        value: string({ nullable: '0+', content: true }),
       }),
     }),
     timeoutMs: int32({ default: 60000 }),

@@ -32,7 +32,7 @@ export const txnOffsetCommitRequest = message('TxnOffsetCommitRequest', {
         committedOffset: int64(),
         committedLeaderEpoch: int32({ versions: '2+', default: -1, ignorable: true }),
         /** Any text that the client wants to store with the offset. */
-        committedMetadata: string({ nullable: '0+' }),
+        committedMetadata: string({ nullable: '0+', content: true }),
       }),
     }),
   },

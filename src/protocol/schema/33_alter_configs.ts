@@ -12,7 +12,7 @@ export const alterConfigsRequest = message('AlterConfigsRequest', {
       resourceName: string({ mapKey: true }),
       configs: array({
         name: string({ mapKey: true }),
-        value: string({ nullable: '0+' }),
+        value: string({ nullable: '0+', content: true }),
       }),
     }),
     validateOnly: bool(),

@@ -14,7 +14,7 @@ export const incrementalAlterConfigsRequest = message('IncrementalAlterConfigsRe
         name: string({ mapKey: true }),
         /** 0 to set the value, 1 to delete it, 2 to append to a list, 3 to remove from a list. */
         configOperation: int8({ mapKey: true }),
-        value: string({ nullable: '0+' }),
+        value: string({ nullable: '0+', content: true }),
       }),
     }),
     validateOnly: bool(),

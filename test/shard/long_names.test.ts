@@ -1,0 +1,45 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { metadataRequest } from '../../src/protocol/schema/03_metadata.ts';
+import { offsetCommitRequest } from '../../src/protocol/schema/08_offset_commit.ts';
+import { leaveGroupRequest } from '../../src/protocol/schema/13_leave_group.ts';
+import { alterConfigsRequest } from '../../src/protocol/schema/33_alter_configs.ts';
+import { deleteGroupsRequest } from '../../src/protocol/schema/42_delete_groups.ts';
+import { frameOf, SmallShard } from './small_shard.ts';
+
+const names = (count: number, bytes = 16_001): string[] =>
+  Array.from({ length: count }, (_, index) => String(index).padStart(bytes, 'x'));
+const metadata = (all: string[]): Uint8Array =>
+  frameOf(metadataRequest, 1, 1, { topics: all.map((name) => ({ name })) });
+
+function isRefused(frame: Uint8Array): boolean {
+  const shard = new SmallShard({ execute: () => {} });
+  const socket = shard.connect();
+  socket.deliver(frame);
+  shard.settle();
+  assert.equal(shard.connections.byId(1)?.frames.size ?? 0, 0);
+  return /more than 32 names of over 16000 bytes/.test(shard.rejections.join());
+}
+
+test('a request with too many long names is refused, also if only its coordinator would read them', () => {
+  const members = names(33).map((memberId) => ({ memberId }));
+  assert.ok(isRefused(metadata(names(33))));
+  assert.ok(isRefused(frameOf(deleteGroupsRequest, 2, 1, { groupsNames: names(33) })));
+  assert.ok(isRefused(frameOf(leaveGroupRequest, 4, 1, { groupId: 'g', members })));
+  assert.ok(!isRefused(metadata(names(32))));
+  assert.ok(!isRefused(metadata(names(33, 16_000))));
+});
+
+test('config values and offset metadata do not count as names', () => {
+  const configs = names(33).map((value, index) => ({ name: `key${index}`, value }));
+  const resources = [{ resourceType: 2, resourceName: 't', configs }];
+  assert.ok(!isRefused(frameOf(alterConfigsRequest, 1, 1, { resources, validateOnly: true })));
+  const partitions = names(33).map((committedMetadata, partitionIndex) => ({
+    partitionIndex,
+    committedOffset: 0,
+    committedMetadata,
+  }));
+  assert.ok(
+    !isRefused(frameOf(offsetCommitRequest, 8, 1, { groupId: 'g', memberId: '', topics: [{ name: 't', partitions }] })),
+  );
+});
