@@ -99,7 +99,11 @@ function checkToken(
   // The node names its roles when it joins.
   const asked = { tokenId, isController: false, isBroker: false };
   const unusable = rejectToken(image, asked, member?.nodeId ?? -1, wallMs);
-  if (unusable !== null) return reject(unusable.errorCode, unusable.errorMessage);
+  const isMember = member !== undefined && member.state !== MemberState.JOINING;
+  if (unusable !== null) {
+    const ofMember = `The join token ${tokenId} is not valid, and a new one does not help a node that has joined.`;
+    return reject(unusable.errorCode, isMember ? `${ofMember} ${ADVICE_FOR_MEMBER}` : unusable.errorMessage);
+  }
   const token = image.tokens.get(tokenId)!;
   if (!token.isSecure) {
     return reject(JoinError.WRONG_PROOF, `The join token ${tokenId} is from before millrace.secure.`);
@@ -111,9 +115,11 @@ function checkToken(
     return reject(JoinError.WRONG_PROOF, `millrace.join.token of the node is not proven: ${causes}.`);
   }
   // A certificate in the name of a member could be renewed for ever, without using up the token.
-  if (member !== undefined && member.state !== MemberState.JOINING && !token.usedBy.includes(member.nodeId)) {
-    const advice = 'Start it once with millrace.cluster.secret, or with empty log directories.';
-    return reject(JoinError.INVALID, `The node has the directory of node ${member.nodeId}, a member. ${advice}`);
+  if (isMember && !token.usedBy.includes(member.nodeId)) {
+    return reject(
+      JoinError.INVALID,
+      `The node has the directory of node ${member.nodeId}, a member. ${ADVICE_FOR_MEMBER}`,
+    );
   }
   return { validMs: JOINING_CERTIFICATE_MS, verifier };
 }
@@ -132,6 +138,7 @@ function reject(errorCode: number, errorMessage: string | null): Rejection {
 
 /** A certificate names all seeds, of which there can be 100. */
 const HOSTS_MAX = 128;
+const ADVICE_FOR_MEMBER = 'Start it once with millrace.cluster.secret, or with empty log directories.';
 const CANNOT_ISSUE = reject(
   JoinError.NOT_SUPPORTED,
   'Only controllers with millrace.secure and millrace.cluster.secret issue certificates.',
