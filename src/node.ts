@@ -20,7 +20,6 @@ import { FastPaths, newFastPathState, type FastPathState } from './platform/fast
 import { offersForeignFunctions } from './platform/foreign_functions.ts';
 import { kerberos } from './platform/kerberos/kerberos.ts';
 import { createKernels } from './platform/kernels.ts';
-import { lateTls } from './platform/late_modules.ts';
 import { addressesOf, listenAddressOf } from './platform/host_addresses.ts';
 import { createNetwork } from './platform/network/network.ts';
 import { createOAuth } from './platform/oauth/oauth.ts';
@@ -28,7 +27,7 @@ import { probePort } from './platform/port_probe.ts';
 import { workerUrl } from './platform/program_files.ts';
 import { poolThreads } from './platform/thread_pool.ts';
 import { createControlThreads, shardLimits, type ControlThreads } from './platform/threads.ts';
-import { readKeys } from './platform/tls/stores.ts';
+import { warnOfUnnamedHost } from './platform/tls/host_names.ts';
 import { diskOptions, type BackgroundProgramBoot, type ShardProgramBoot } from './machine.ts';
 import { DiskError, type Disk } from './port/disk.ts';
 import type { Log } from './port/log.ts';
@@ -104,7 +103,11 @@ async function startControl(
   // With `millrace.secure`, the node writes its stores itself, once it holds their directory.
   const unsafe = config.joining?.secure ? null : (formerlySecure(config, disk) ?? tlsProblem(config, network));
   if (unsafe !== null) return unsafe;
-  warnOfUnnamedHosts(config, log);
+  for (const { name, tls, advertised, host } of config.listeners) {
+    // A node that advertises a seed does not know yet which one it is.
+    if (!tls || advertised === null || (config.joining?.advertisesSeed && isEveryAddress(host))) continue;
+    if (!tls.isFixed) warnOfUnnamedHost(tls, name, advertised.host, log);
+  }
   const held = await holdDirectories(disk, directoriesOf(config));
   if (typeof held === 'string') return held;
   let keeper: CertificateKeeper | null = null;
@@ -163,26 +166,6 @@ function tlsProblem(config: NodeConfig, network: Network): string | null {
     if (problem !== null) return `the listener ${tls.listener} cannot use TLS: ${problem}`;
   }
   return null;
-}
-
-/** A client that refuses a certificate for its names only closes the connection, so this node would not learn why. */
-function warnOfUnnamedHosts({ listeners, joining }: NodeConfig, log: Log): void {
-  for (const { name, tls, advertised, host: bound } of listeners) {
-    if (advertised === null || !tls?.keys || !tls.checksHostName || tls.isFixed) continue;
-    // The node does not know yet which seed it is.
-    if (joining?.advertisesSeed && isEveryAddress(bound)) continue;
-    const { host } = advertised;
-    const keys = readKeys(tls.keys);
-    const certificates = typeof keys === 'string' ? [] : keys.map(({ chain }) => chain[0]!);
-    const unfit = certificates.find((one) => lateTls().checkServerIdentity(host, one.toLegacyObject()) !== undefined);
-    if (unfit === undefined) continue;
-    log.warn('a certificate lacks the host that its listener advertises, so clients that check host names refuse it', {
-      listener: name,
-      host,
-      certificateFor: unfit.subjectAltName ?? unfit.subject,
-      advice: 'correct advertised.listeners, or add the host to the subjectAltName of the certificate',
-    });
-  }
 }
 
 /** Returns an error message if the node has run with `millrace.secure`. A forgotten option must not open its data. */

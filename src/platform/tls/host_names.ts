@@ -1,6 +1,9 @@
 import { isIP } from 'node:net';
 import type { PeerCertificate } from 'node:tls';
+import type { Log } from '../../port/log.ts';
+import type { TlsSettings } from '../../port/tls.ts';
 import { lateTls } from '../late_modules.ts';
+import { readKeys } from './stores.ts';
 
 /**
  * Returns whether a certificate is for a host. Node refuses two kinds of names that Java accepts, and that containers have:
@@ -16,4 +19,27 @@ export function isForHost(certificate: PeerCertificate, host: string, hasTrustSt
   const names = (certificate.subjectaltname ?? '').toLowerCase().split(', ');
   const name = host.toLowerCase();
   return names.includes(`dns:${name}`) || (hasTrustStore && names.includes(`dns:${name.replace(/^[^.]+\./, '*.')}`));
+}
+
+/**
+ * Warns if a certificate of a listener is not for the host that it advertises. A client that refuses a certificate for its
+ * names only closes the connection, so this node would not learn why. Blocks.
+ */
+export function warnOfUnnamedHost(
+  tls: Pick<TlsSettings, 'keys' | 'checksHostName'>,
+  listener: string,
+  host: string,
+  log: Pick<Log, 'warn'>,
+): void {
+  const keys = tls.keys !== null && tls.checksHostName ? readKeys(tls.keys) : [];
+  const certificates = typeof keys === 'string' ? [] : keys.map(({ chain }) => chain[0]!);
+  // Whether clients have a trust store is not known here.
+  const unfit = certificates.find((one) => !isForHost(one.toLegacyObject(), host, true));
+  if (unfit === undefined) return;
+  log.warn('a certificate lacks the host that its listener advertises, so clients that check host names refuse it', {
+    listener,
+    host,
+    certificateFor: unfit.subjectAltName ?? unfit.subject,
+    advice: 'correct advertised.listeners, or add the host to the subjectAltName of the certificate',
+  });
 }

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PeerCertificate } from 'node:tls';
-import { isForHost } from '../../../src/platform/tls/host_names.ts';
+import { createAuthority, issueCertificate } from '../../../src/platform/tls/certificates.ts';
+import { isForHost, warnOfUnnamedHost } from '../../../src/platform/tls/host_names.ts';
+import { fileWith } from './fixtures.ts';
 
 const isFor = (subjectaltname: string, host: string, hasTrustStore = true): boolean =>
   isForHost({ subject: {}, subjectaltname } as PeerCertificate, host, hasTrustStore);
@@ -14,4 +16,15 @@ test('the names of containers are matched as in Java', () => {
   assert.ok(!isFor('DNS:*.com', 'example.com', false));
   assert.ok(!isFor('DNS:*', 'kafka'));
   assert.ok(!isFor('DNS:127.0.0.1, DNS:*.0.0.1', '127.0.0.1'));
+});
+
+test('a listener warns only of a host for which a client would refuse its certificate', async (t) => {
+  const authority = await createAuthority({ subject: 'CN=Authority', validDays: 9 });
+  const { key, certificate } = await issueCertificate(authority, { subject: 'CN=a', hosts: ['*.kafka'], validDays: 9 });
+  const keys = { path: fileWith(t, key + certificate), type: 'PEM', password: null, keyPassword: null } as const;
+  const warned: string[] = [];
+  for (const host of ['a.kafka', 'a.other']) {
+    warnOfUnnamedHost({ keys, checksHostName: true }, 'SSL', host, { warn: () => void warned.push(host) });
+  }
+  assert.deepEqual(warned, ['a.other']);
 });
