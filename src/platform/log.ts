@@ -111,8 +111,9 @@ function fieldsOf(fields: LogFields): string {
   return text;
 }
 
+/** The text `null` gets quotes, so that a user of that name differs from no user. */
 function quoted(text: string): string {
-  return /^[\w.:/@+-]+$/.test(text) ? text : `"${visible(text.replace(/["\\]/g, '\\$&'))}"`;
+  return /^[\w.:/@+-]+$/.test(text) && text !== 'null' ? text : `"${visible(text.replace(/["\\]/g, '\\$&'))}"`;
 }
 
 /** Control characters, line separators, invisible characters, marks that reorder text, and lone surrogates. */

@@ -26,6 +26,12 @@ test('text format: writes one line with the fields after the message', () => {
   );
 });
 
+test('text format: tells the name null from no name', () => {
+  const { log, written } = lines('human');
+  log.warn('a login has failed', { named: 'null', unnamed: null });
+  assert.match(written[0]!, / named="null" unnamed=null\n$/);
+});
+
 test('text format: escapes characters that would start a new line or move the cursor', () => {
   const { log, written } = lines('human');
   log.error(hostile, { client: hostile, [hostile]: 1 });
