@@ -249,8 +249,12 @@ export class Requests implements ApiHost, AppendSink {
 
   expireAt(request: Request, atMs: number): void {
     const connection = request.origin as Connection;
-    const mayNotWait = request.fetch !== null && connection.mayNotWait;
-    request.deadlineMs = mayNotWait ? Math.min(atMs, this.nowMs) : atMs;
+    request.deadlineMs = atMs;
+    if (request.fetch !== null) {
+      // A client chooses the wait of its fetch, and must not get records that are written after its session has expired.
+      const latestMs = connection.mayNotWait ? this.nowMs : (connection.login?.loggedIn?.expiresMs ?? Infinity);
+      request.deadlineMs = Math.min(atMs, latestMs);
+    }
     this.#watch(connection, request.deadlineMs);
   }
 

@@ -2,13 +2,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ListenerSasl } from '../../../src/config/sasl_config.ts';
 import { ErrorCode } from '../../../src/protocol/errors.ts';
+import { fetchRequest } from '../../../src/protocol/schema/01_fetch.ts';
 import { metadataRequest } from '../../../src/protocol/schema/03_metadata.ts';
 import { saslHandshakeRequest } from '../../../src/protocol/schema/17_sasl_handshake.ts';
 import { apiVersionsRequest } from '../../../src/protocol/schema/18_api_versions.ts';
 import { saslAuthenticateRequest } from '../../../src/protocol/schema/36_sasl_authenticate.ts';
 import { bytesOf, LoginBench, mechanism, PLAIN_USERS } from '../../security/sasl/login_bench.ts';
 import type { FakeSocket } from '../fake_socket.ts';
-import { frameOf, HERE, produceFrame, SmallShard } from '../small_shard.ts';
+import { frameOf, HERE, produceFrame, SmallShard, TOPIC } from '../small_shard.ts';
 
 const ALICE = '\0alice\0secret';
 const VERSIONS = frameOf(apiVersionsRequest, 0, 1, {});
@@ -69,6 +70,19 @@ test('a client that sends its whole login at once is served as its user', () => 
   shard.pass(20_000);
   assert.ok(socket.isReading && !socket.isDestroyed);
   shard.assertIdle();
+});
+
+test('a fetch waits no longer than its session lasts', () => {
+  const shard = new SecureShard({ mechanisms: [{ ...mechanism('PLAIN', PLAIN_USERS), sessionMsMax: 5000 }] });
+  const socket = shard.loggedIn();
+  const topics = [{ topic: TOPIC, partitions: [{ partition: HERE, fetchOffset: 0, partitionMaxBytes: 1000 }] }];
+  const fetch = frameOf(fetchRequest, 11, 7, { maxWaitMs: 60_000, minBytes: 1, topics, forgottenTopicsData: [] });
+  assert.deepEqual(shard.send(socket, fetch), []);
+  shard.pass(4999);
+  assert.deepEqual(shard.send(socket), []);
+  shard.pass(1);
+  assert.deepEqual(idsOf(shard.send(socket)), [7]);
+  assert.deepEqual(idsOf(shard.send(socket, handshake(), authenticate(ALICE), METADATA)), [2, 3, 4]);
 });
 
 test('a request before the login closes the connection, and reaches no partition', () => {
