@@ -14,7 +14,7 @@ export const commands: Commands = {
   admin(command, { output, surroundings, end }) {
     addOptions(command.exitOverride(exitWithTwo).command('reset'))
       .description('give the user admin a new password and print it; run it on the machine of a node')
-      .option('-b, --bootstrap-server <host:port,...>', 'brokers to ask (default: 127.0.0.1:9092)')
+      .option('-b, --bootstrap-server <host:port,...>', 'brokers to ask (default: listeners in --config)')
       .action(async (options: SecureOptions) => end(await resetAdministrator(options, surroundings(), output)));
   },
 };

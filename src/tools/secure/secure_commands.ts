@@ -22,6 +22,7 @@ import { NoResponse } from '../common/no_response.ts';
 import type { Output } from '../common/output.ts';
 import { startOptionsOf } from '../common/start_arguments.ts';
 import { loadConfig, type Surroundings } from '../common/start_options.ts';
+import { writtenServersOf } from './written_servers.ts';
 
 /** The options of both commands, as commander returns them. */
 export interface SecureOptions {
@@ -54,10 +55,12 @@ export function resetAdministrator(
   surroundings: Surroundings,
   output: Output,
 ): Promise<number> {
-  const client = { servers: options.bootstrapServer ?? null, commandConfig: null, output: options.output };
-  return printResult(client, output, async (settings) => {
+  const resolved = loadConfig(startOptionsOf(options), surroundings);
+  const servers = options.bootstrapServer ?? (typeof resolved === 'string' ? null : writtenServersOf(resolved.values));
+  return printResult({ servers, commandConfig: null, output: options.output }, output, async (settings) => {
     const files = filesOf(options, surroundings);
     if (typeof files === 'string') return files;
+    if (servers === null) return NO_ADDRESS;
     const password = newPassword(createEntropy());
     const problem = await setPassword({ ...settings, link: linkOfNode(files) }, password);
     const note = `This is the new password of the user ${ADMINISTRATOR}. It is not shown again.\n`;
@@ -119,4 +122,6 @@ function filesOf(options: SecureOptions, surroundings: Surroundings): Certificat
   );
 }
 
+const NO_ADDRESS =
+  'the address of the node is not known. Add --bootstrap-server HOST:PORT, or --config with a file that sets listeners.';
 const ALTER_USERS = { request: alterUserScramCredentialsRequest, response: alterUserScramCredentialsResponse };
