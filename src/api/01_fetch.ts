@@ -1,3 +1,4 @@
+import { LONG_NAMES_MAX, TOO_MANY_LONG_NAMES } from '../base/bytes.ts';
 import { Call } from '../calls/table.ts';
 import type { TopicImage } from '../metadata/topic_image.ts';
 import { ErrorCode } from '../protocol/errors.ts';
@@ -63,6 +64,9 @@ export class FetchHandler implements ApiHandler {
     const walker = this.#walker;
     if (!walker.reset(host.arenaView, host.arenaBytes, request.bodyStart, request.bodyEnd, request.apiVersion)) {
       return host.closeConnection(request, 'a malformed Fetch request');
+    }
+    if (walker.longNameCount > LONG_NAMES_MAX) {
+      return host.closeConnection(request, `a Fetch request: ${TOO_MANY_LONG_NAMES}`);
     }
     if (walker.rackIdEnd > walker.rackIdStart && host.node.hasReplicaSelector) {
       logUnserved('nearbyReplica', request, host);

@@ -1,4 +1,4 @@
-import { LONG_NAME_BYTES, LONG_NAMES_MAX, type ByteReader, type ByteWriter } from '../base/bytes.ts';
+import { LONG_NAMES_MAX, type ByteReader, type ByteWriter } from '../base/bytes.ts';
 import { clientCall, type CallHeader, type ClientIdentity } from '../calls/call_header.ts';
 import type { CallKind, EncodedCall } from '../calls/call_kind.ts';
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../metadata/topic_image.ts';
@@ -53,7 +53,7 @@ export function coordinatorHandler<Q extends Fields, R extends Fields>(
       for (let at = 0; at <= keyPosition; at++) key = apiVersion >= flexibleFrom ? body.compactString() : body.string();
       if (body.failed) return host.closeConnection(request, `a malformed ${name} request`);
       let restriction: Restriction<Q, R> | null = null;
-      if (host.authorizer.isEnabled || bodyEnd - bodyStart > LONG_NAMES_MAX * LONG_NAME_BYTES) {
+      if (host.authorizer.isEnabled || bodyEnd - bodyStart > UNDECODED_BYTES_MAX) {
         const decoded = codecOf(message).decode(host.body(request), apiVersion);
         if (decoded === null) return host.closeConnection(request, `a malformed ${name} request`);
         if (host.authorizer.isEnabled) restriction = authorize(decoded, request, host);
@@ -82,6 +82,9 @@ export function coordinatorHandler<Q extends Fields, R extends Fields>(
     },
   };
 }
+
+/** A request of this size has no space for too many names that V8 hashes badly. */
+const UNDECODED_BYTES_MAX = LONG_NAMES_MAX * 16_384;
 
 /** A request about several groups or transactional ids. The coordinator of each key is asked about this key alone. */
 export interface KeysRequest<Q extends Fields, R extends Fields, Answer> {

@@ -1,3 +1,4 @@
+import { LONG_NAME_BYTES } from '../base/bytes.ts';
 import { TopicCursor } from './topic_cursor.ts';
 
 const FLEXIBLE_FROM = 12;
@@ -47,6 +48,8 @@ export class FetchRequestWalker extends TopicCursor {
   topicCount = 0;
   partitionCountTotal = 0;
   forgottenTopicCount = 0;
+  /** Number of topics, forgotten or not, whose names exceed `LONG_NAME_BYTES`. */
+  longNameCount = 0;
 
   partitionIndex = 0;
   /** Leader epoch that the client knows; -1 if it knows none. */
@@ -90,14 +93,19 @@ export class FetchRequestWalker extends TopicCursor {
     this.#topicsAt = this.position;
     this.rewind();
     this.partitionCountTotal = 0;
+    this.longNameCount = 0;
     while (this.nextTopic()) {
+      this.#countName();
       this.partitionCountTotal += this.partitionCount;
       while (this.nextPartition());
     }
     this.forgottenTopicCount = version >= 7 ? this.count(this.topicBytesMin()) : 0;
     this.#forgottenAt = this.position;
     this.#forgottenTopicsLeft = this.forgottenTopicCount;
-    while (this.nextForgottenTopic()) while (this.nextForgottenPartition());
+    while (this.nextForgottenTopic()) {
+      this.#countName();
+      while (this.nextForgottenPartition());
+    }
     this.#readRack();
     this.#readTags();
     if (this.failed || this.position !== this.end) {
@@ -167,6 +175,10 @@ export class FetchRequestWalker extends TopicCursor {
     this.#forgottenPartitionsLeft = 0;
     this.#forgottenTopicsLeft = 0;
     return false;
+  }
+
+  #countName(): void {
+    if (this.topicNameEnd - this.topicNameStart > LONG_NAME_BYTES) this.longNameCount++;
   }
 
   /** Reads the untagged fields of a partition. The caller has checked that all their bytes are there. */

@@ -7,7 +7,7 @@ import type { ReplicationQuota } from '../api/fetch/replication_quota.ts';
 import type { ClientQuotas } from '../api/quotas/client_quotas.ts';
 import type { Request } from '../api/request.ts';
 import { assert } from '../base/assert.ts';
-import { ByteReader, LONG_NAME_BYTES, LONG_NAMES_MAX, type ByteWriter } from '../base/bytes.ts';
+import { ByteReader, LONG_NAMES_MAX, TOO_MANY_LONG_NAMES, type ByteWriter } from '../base/bytes.ts';
 import { empty } from '../base/empty.ts';
 import { TimerQueue } from '../base/timer_queue.ts';
 import type { CallHeader } from '../calls/call_header.ts';
@@ -242,7 +242,7 @@ export class Requests implements ApiHost, AppendSink {
     // A handler knows only that its request could not be decoded.
     if (this.#body.longNamesLeft < 0 && this.#body.end === request.bodyEnd) {
       this.#body.longNamesLeft = 0;
-      why += `: it has more than ${LONG_NAMES_MAX} names of over ${LONG_NAME_BYTES} bytes; split it`;
+      why += `: ${TOO_MANY_LONG_NAMES}`;
     }
     if (!request.isAbandoned) this.#options.connections.dropInTurn(request.origin as Connection, why);
   }

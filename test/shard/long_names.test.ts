@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { fetchRequest } from '../../src/protocol/schema/01_fetch.ts';
 import { metadataRequest } from '../../src/protocol/schema/03_metadata.ts';
 import { offsetCommitRequest } from '../../src/protocol/schema/08_offset_commit.ts';
 import { leaveGroupRequest } from '../../src/protocol/schema/13_leave_group.ts';
@@ -7,7 +8,7 @@ import { alterConfigsRequest } from '../../src/protocol/schema/33_alter_configs.
 import { deleteGroupsRequest } from '../../src/protocol/schema/42_delete_groups.ts';
 import { frameOf, SmallShard } from './small_shard.ts';
 
-const names = (count: number, bytes = 16_001): string[] =>
+const names = (count: number, bytes = 16_400): string[] =>
   Array.from({ length: count }, (_, index) => String(index).padStart(bytes, 'x'));
 const metadata = (all: string[]): Uint8Array =>
   frameOf(metadataRequest, 1, 1, { topics: all.map((name) => ({ name })) });
@@ -18,16 +19,28 @@ function isRefused(frame: Uint8Array): boolean {
   socket.deliver(frame);
   shard.settle();
   assert.equal(shard.connections.byId(1)?.frames.size ?? 0, 0);
-  return /more than 32 names of over 16000 bytes/.test(shard.rejections.join());
+  return /more than 32 names of over 4000 bytes/.test(shard.rejections.join());
 }
 
 test('a request with too many long names is refused, also if only its coordinator would read them', () => {
   const members = names(33).map((memberId) => ({ memberId }));
-  assert.ok(isRefused(metadata(names(33))));
+  assert.ok(isRefused(metadata(names(33, 4001))));
   assert.ok(isRefused(frameOf(deleteGroupsRequest, 2, 1, { groupsNames: names(33) })));
   assert.ok(isRefused(frameOf(leaveGroupRequest, 4, 1, { groupId: 'g', members })));
   assert.ok(!isRefused(metadata(names(32))));
-  assert.ok(!isRefused(metadata(names(33, 16_000))));
+  assert.ok(!isRefused(metadata(names(33, 4000))));
+});
+
+test('a fetch counts the names of its topics, also of the forgotten ones', () => {
+  const topics = (count: number) => names(count).map((topic) => ({ topic, partitions: [] }));
+  const fetch = (forgotten: number): Uint8Array =>
+    frameOf(fetchRequest, 11, 1, {
+      maxWaitMs: 0,
+      minBytes: 0,
+      topics: topics(30),
+      forgottenTopicsData: topics(forgotten),
+    });
+  assert.deepEqual([isRefused(fetch(2)), isRefused(fetch(3))], [false, true]);
 });
 
 test('config values and offset metadata do not count as names', () => {
