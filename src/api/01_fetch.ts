@@ -1,8 +1,8 @@
-import { LONG_NAMES_MAX, TOO_MANY_LONG_NAMES } from '../base/bytes.ts';
 import { Call } from '../calls/table.ts';
 import type { TopicImage } from '../metadata/topic_image.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import { FetchRequestWalker } from '../protocol/fetch_walker.ts';
+import { LONG_NAMES_MAX, TOO_MANY_LONG_NAMES } from '../protocol/long_names.ts';
 import { Operation } from '../security/authorizer/operations.ts';
 import { replicaState, RowSnapshot } from '../shared-memory/partition_table.ts';
 import { mayOnCluster } from './denials.ts';

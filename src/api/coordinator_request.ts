@@ -1,8 +1,9 @@
-import { LONG_NAMES_MAX, type ByteReader, type ByteWriter } from '../base/bytes.ts';
+import type { ByteReader, ByteWriter } from '../base/bytes.ts';
 import { clientCall, type CallHeader, type ClientIdentity } from '../calls/call_header.ts';
 import type { CallKind, EncodedCall } from '../calls/call_kind.ts';
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../metadata/topic_image.ts';
 import { codecOf } from '../protocol/codec.ts';
+import { LONG_NAMES_MAX } from '../protocol/long_names.ts';
 import { coordinatorPartition } from '../protocol/coordinator_partition.ts';
 import type { Decoded, Encodable, Fields, Message } from '../protocol/schema_language.ts';
 import { replicaState, RowPlacement } from '../shared-memory/partition_table.ts';

@@ -1,4 +1,5 @@
-import { LONG_NAME_BYTES, TAGGED_FIELDS_MAX } from '../base/bytes.ts';
+import { TAGGED_FIELDS_MAX } from '../base/bytes.ts';
+import { LONG_NAME_BYTES } from './long_names.ts';
 import type { Field, Fields } from './schema_language.ts';
 import type { Layout } from './codec_layout.ts';
 

@@ -1,4 +1,4 @@
-import { LONG_NAME_BYTES } from '../base/bytes.ts';
+import { LONG_NAME_BYTES } from './long_names.ts';
 import { TopicCursor } from './topic_cursor.ts';
 
 const FLEXIBLE_FROM = 12;
