@@ -1,41 +1,27 @@
 import { abortedTransactionBytes } from '../../../src/log/transaction_index.ts';
-import { DiskError, type Disk } from '../../../src/port/disk.ts';
-import { SimThread } from '../ports/sim_thread.ts';
-import { logDirs } from '../product.ts';
 import type { SimNode } from '../sim_node.ts';
 
 /**
  * Deletes a transaction index of a stopped node, removes its last entry, or gives its first entry another producer.
- * Returns false if the node has no index.
+ * Returns false if the node has no index. Bypasses the disk's port, whose armed faults are meant for the node.
  */
-export function damageTransactionIndex(node: SimNode): boolean {
-  const { world } = node;
-  const disk = node.disk.portFor(new SimThread(world, 'operator'));
-  const paths = logDirs
-    .flatMap((directory) => pathsIn(disk, directory))
-    .flatMap((directory) => pathsIn(disk, directory))
-    .filter((path) => path.endsWith('.txnindex'));
-  if (paths.length === 0) return false;
-  const path = world.random.pick(paths);
-  const stored = node.disk.file(path)!;
-  const bytes = stored.contents().length;
+export function damageTransactionIndex({ world, disk, host }: SimNode): boolean {
+  const indexes = disk.tree.files().filter(({ path }) => path.endsWith('.txnindex'));
+  if (indexes.length === 0) return false;
+  const { path, file } = world.random.pick(indexes);
+  const bytes = file.size;
   const damage = bytes < abortedTransactionBytes ? 'deletes' : world.random.pick(['deletes', 'shortens', 'changes']);
-  world.note(() => `${node.host.name} ${damage} ${path}`);
-  if (damage === 'deletes') return disk.unlink(path) === null;
+  world.note(() => `${host.name} ${damage} ${path}`);
   if (damage === 'changes') {
-    stored.flipBit(PRODUCER_ID_END, 0);
-    return true;
+    file.flipBit(PRODUCER_ID_END, 0);
+  } else if (damage === 'shortens') {
+    file.truncate(bytes - abortedTransactionBytes);
+    disk.usedBytes -= abortedTransactionBytes;
+  } else {
+    disk.tree.apply([{ ...disk.tree.parentOf(path)!, entry: null }]);
+    disk.usedBytes -= bytes;
   }
-  const file = disk.open(path, 'write');
-  if (file instanceof DiskError) return false;
-  const error = file.truncate(bytes - abortedTransactionBytes);
-  file.close();
-  return error === null;
-}
-
-function pathsIn(disk: Disk, directory: string): string[] {
-  const entries = disk.list(directory);
-  return entries instanceof DiskError ? [] : entries.map(({ name }) => `${directory}/${name}`);
+  return true;
 }
 
 const PRODUCER_ID_END = 9;
