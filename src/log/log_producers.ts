@@ -19,6 +19,7 @@ import { AppendedBatch } from './producer_entry.ts';
 import type { ProducerEntry } from './producer_entry.ts';
 import type { OpenedProducers } from './producer_opening.ts';
 import { producerIdAt, type ProducerId } from './producer_id.ts';
+import type { ProducerMap } from './producer_map.ts';
 import type { ProducerState } from './producer_state.ts';
 import { writeProducerSnapshot } from './producer_snapshot.ts';
 import type { Segment } from './segment.ts';
@@ -62,7 +63,7 @@ export class LogProducers {
   /** After `check` has found a duplicate: the batch that was appended first. */
   readonly original = new AppendedBatch();
   /** The producers whose transactions the leader is verifying. They are not forgotten. */
-  guarded: ReadonlyMap<ProducerId, unknown> | null = null;
+  guarded: Pick<ProducerMap<{ readonly producerId: ProducerId }>, 'get' | 'size'> | null = null;
   readonly #disk: Disk;
   readonly #kernels: Kernels;
   readonly #directory: string;
@@ -246,7 +247,7 @@ export class LogProducers {
   }
 
   #isWriting(entry: ProducerEntry): boolean {
-    return this.#staged.has(entry) || this.guarded?.has(entry.producerId) === true;
+    return this.#staged.has(entry) || this.guarded?.get(entry.producerId) !== undefined;
   }
 
   get count(): number {

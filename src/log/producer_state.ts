@@ -12,13 +12,14 @@ import {
 import { batchIsLegacy, batchLastOffset } from './batch_header.ts';
 import { ProducerEntry } from './producer_entry.ts';
 import { producerIdAt } from './producer_id.ts';
+import { ProducerMap } from './producer_map.ts';
 import type { ProducerId } from './producer_id.ts';
 import type { AbortedTransaction } from './transaction_index.ts';
 import { TransactionMarker } from './transaction_marker.ts';
 import { UndecidedTransactions } from './undecided_transactions.ts';
 
 /** Shared by all logs without idempotent producers. Always empty. */
-const noProducers = new Map<ProducerId, ProducerEntry>();
+const noProducers = new ProducerMap<ProducerEntry>();
 /** Shared by all logs, because each marker is read and processed at once. */
 const marker = new TransactionMarker();
 
@@ -63,7 +64,7 @@ export class ProducerState {
     return entry;
   }
 
-  /** Adds an entry from a snapshot. */
+  /** Adds an entry from a snapshot, which has each producer once. */
   load(entry: ProducerEntry): void {
     this.#set(entry);
     if (entry.isInTransaction) this.#began(entry);
@@ -74,8 +75,8 @@ export class ProducerState {
   }
 
   #set(entry: ProducerEntry): void {
-    if (this.#entries === noProducers) this.#entries = new Map();
-    this.#entries.set(entry.producerId, entry);
+    if (this.#entries === noProducers) this.#entries = new ProducerMap();
+    this.#entries.add(entry);
   }
 
   remove(entry: ProducerEntry): void {
@@ -100,7 +101,7 @@ export class ProducerState {
   }
 
   clear(endOffset: number): void {
-    this.#entries.clear();
+    this.#entries = noProducers;
     this.#undecided = null;
     this.endOffset = endOffset;
   }

@@ -1,32 +1,34 @@
 import { batchesKept } from './producer_entry.ts';
 import type { AppendedBatch, ProducerEntry } from './producer_entry.ts';
 
-/** Initial arrays of logs without idempotent producers, which then need no memory of their own. */
-const noEpochs = new Int16Array(0);
-const noSequences = new Int32Array(0);
-const noOffsets = new Float64Array(0);
-const noFlags = new Uint8Array(0);
+/** The numbers of one batch. */
+const EPOCH = 0;
+const BASE_SEQUENCE = 1;
+const LAST_SEQUENCE = 2;
+const BASE_OFFSET = 3;
+const LAST_OFFSET = 4;
+const TIMESTAMP = 5;
+const IS_TRANSACTIONAL = 6;
+const COORDINATOR_EPOCH = 7;
+const PREVIOUS = 8;
+const NUMBERS = 9;
+
+/** Logs without idempotent producers need no memory of their own. */
+const noNumbers = new Float64Array(0);
 
 /**
- * Staged batches of idempotent producers, including markers, oldest first. They are in a ring of parallel arrays, which
- * avoids an object for each batch. A position counts up forever; positions below `#head` are written. Each batch knows
- * the position of the same producer's previous one.
+ * Staged batches of idempotent producers, including markers, oldest first. They are in a ring of numbers, which avoids an
+ * object for each batch, and keeps a batch in one or two cache lines. A position counts up forever; positions below
+ * `#head` are written. Each batch knows the position of the same producer's previous one.
  *
  * Later batches are checked against these, but a producer's entry changes only when its batch is written. So a failed
  * write needs no more than forgetting the staged batches, and a snapshot never includes batches that are not written
  * yet.
  */
 export class StagedBatches {
+  /** Its length is a power of two. */
   #entries: (ProducerEntry | null)[] = [];
-  #epochs = noEpochs;
-  #baseSequences = noSequences;
-  #lastSequences = noSequences;
-  #baseOffsets = noOffsets;
-  #lastOffsets = noOffsets;
-  #timestamps = noOffsets;
-  #transactional = noFlags;
-  #coordinatorEpochs = noSequences;
-  #previous = noOffsets;
+  #numbers = noNumbers;
   /** Position of the oldest batch, and position after the newest one. */
   #head = 0;
   #end = 0;
@@ -37,19 +39,19 @@ export class StagedBatches {
   }
 
   epochOf(entry: ProducerEntry): number {
-    return this.#epochs[this.#place(entry.stagedTail)]!;
+    return this.#read(entry.stagedTail, EPOCH) | 0;
   }
 
   lastSequenceOf(entry: ProducerEntry): number {
-    return this.#lastSequences[this.#place(entry.stagedTail)]!;
+    return this.#read(entry.stagedTail, LAST_SEQUENCE) | 0;
   }
 
   isTransactional(entry: ProducerEntry): boolean {
-    return this.#transactional[this.#place(entry.stagedTail)] === 1;
+    return this.#read(entry.stagedTail, IS_TRANSACTIONAL) === 1;
   }
 
   coordinatorEpochOf(entry: ProducerEntry): number {
-    return this.#coordinatorEpochs[this.#place(entry.stagedTail)]!;
+    return this.#read(entry.stagedTail, COORDINATOR_EPOCH) | 0;
   }
 
   push(
@@ -65,16 +67,18 @@ export class StagedBatches {
   ): void {
     if (this.#end - this.#head === this.#entries.length) this.#grow();
     const place = this.#place(this.#end);
+    const numbers = this.#numbers;
+    const at = place * NUMBERS;
     this.#entries[place] = entry;
-    this.#epochs[place] = epoch;
-    this.#baseSequences[place] = baseSequence;
-    this.#lastSequences[place] = lastSequence;
-    this.#baseOffsets[place] = baseOffset;
-    this.#lastOffsets[place] = lastOffset;
-    this.#timestamps[place] = timestampMs;
-    this.#transactional[place] = isTransactional ? 1 : 0;
-    this.#coordinatorEpochs[place] = coordinatorEpoch;
-    this.#previous[place] = entry.stagedTail;
+    numbers[at + EPOCH] = epoch;
+    numbers[at + BASE_SEQUENCE] = baseSequence;
+    numbers[at + LAST_SEQUENCE] = lastSequence;
+    numbers[at + BASE_OFFSET] = baseOffset;
+    numbers[at + LAST_OFFSET] = lastOffset;
+    numbers[at + TIMESTAMP] = timestampMs;
+    numbers[at + IS_TRANSACTIONAL] = isTransactional ? 1 : 0;
+    numbers[at + COORDINATOR_EPOCH] = coordinatorEpoch;
+    numbers[at + PREVIOUS] = entry.stagedTail;
     entry.stagedTail = this.#end++;
   }
 
@@ -86,17 +90,19 @@ export class StagedBatches {
   find(entry: ProducerEntry, epoch: number, baseSequence: number, lastSequence: number, out: AppendedBatch): number {
     let left = batchesKept;
     for (let position = entry.stagedTail; position >= this.#head && left > 0;) {
-      const place = this.#place(position);
-      if (this.#epochs[place] !== epoch) return 0;
-      if (this.#baseSequences[place] === baseSequence && this.#lastSequences[place] === lastSequence) {
+      if (this.#read(position, EPOCH) !== epoch) return 0;
+      if (
+        this.#read(position, BASE_SEQUENCE) === baseSequence &&
+        this.#read(position, LAST_SEQUENCE) === lastSequence
+      ) {
         out.lastSequence = lastSequence;
-        out.baseOffset = this.#baseOffsets[place]!;
-        out.lastOffset = this.#lastOffsets[place]!;
-        out.timestampMs = this.#timestamps[place]!;
+        out.baseOffset = this.#read(position, BASE_OFFSET);
+        out.lastOffset = this.#read(position, LAST_OFFSET);
+        out.timestampMs = this.#read(position, TIMESTAMP);
         return -1;
       }
-      if (this.#baseSequences[place]! >= 0) left--;
-      position = this.#previous[place]!;
+      if (this.#read(position, BASE_SEQUENCE) >= 0) left--;
+      position = this.#read(position, PREVIOUS);
     }
     return entry.epoch === epoch ? left : 0;
   }
@@ -104,10 +110,8 @@ export class StagedBatches {
   /** Removes all batches up to `lastOffset`, because they are written. */
   written(lastOffset: number): void {
     while (this.#head < this.#end) {
-      const place = this.#place(this.#head);
-      if (this.#lastOffsets[place]! > lastOffset) return;
-      this.#entries[place] = null;
-      this.#head++;
+      if (this.#read(this.#head, LAST_OFFSET) > lastOffset) return;
+      this.#entries[this.#place(this.#head++)] = null;
     }
   }
 
@@ -121,31 +125,24 @@ export class StagedBatches {
   }
 
   #place(position: number): number {
-    return position % this.#entries.length;
+    return position & (this.#entries.length - 1);
+  }
+
+  #read(position: number, number: number): number {
+    return this.#numbers[this.#place(position) * NUMBERS + number]!;
   }
 
   #grow(): void {
-    const old = this.#entries.length;
-    const size = Math.max(16, old * 2);
+    const size = Math.max(4, 2 * this.#entries.length);
     const entries = new Array<ProducerEntry | null>(size).fill(null);
     for (let position = this.#head; position < this.#end; position++) {
-      entries[position % size] = this.#entries[position % old]!;
+      entries[position & (size - 1)] = this.#entries[this.#place(position)]!;
     }
-    const move = <T extends Int16Array | Int32Array | Float64Array | Uint8Array>(from: T, into: T): T => {
-      for (let position = this.#head; position < this.#end; position++) {
-        into[position % size] = from[position % old]!;
-      }
-      return into;
-    };
+    const numbers = new Float64Array(size * NUMBERS);
+    // A batch belongs at its old place in the first or the second half, so both get a copy.
+    numbers.set(this.#numbers);
+    numbers.set(this.#numbers, this.#numbers.length);
     this.#entries = entries;
-    this.#epochs = move(this.#epochs, new Int16Array(size));
-    this.#baseSequences = move(this.#baseSequences, new Int32Array(size));
-    this.#lastSequences = move(this.#lastSequences, new Int32Array(size));
-    this.#baseOffsets = move(this.#baseOffsets, new Float64Array(size));
-    this.#lastOffsets = move(this.#lastOffsets, new Float64Array(size));
-    this.#timestamps = move(this.#timestamps, new Float64Array(size));
-    this.#transactional = move(this.#transactional, new Uint8Array(size));
-    this.#coordinatorEpochs = move(this.#coordinatorEpochs, new Int32Array(size));
-    this.#previous = move(this.#previous, new Float64Array(size));
+    this.#numbers = numbers;
   }
 }

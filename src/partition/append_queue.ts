@@ -29,24 +29,27 @@ export interface AppendSink {
 
 export const MEMORY_RELEASED = -2;
 
-const noIntegers = new Int32Array(0);
-const noOffsets = new Float64Array(0);
-/** The size of the ring is always a power of two. */
+/** The numbers of one append. `AT` is the complement of `at` after the memory of the append was released. */
+const REF = 0;
+const AT = 1;
+const BASE_OFFSET = 2;
+const NEXT_OFFSET = 3;
+const APPEND_TIME = 4;
+const NUMBERS = 5;
+
+const noNumbers = new Float64Array(0);
 const sizeMin = 16;
 
 /**
  * Appends of one partition that wait for the same offset (the written one or the high watermark), oldest first. Offsets
- * ascend, so appends always complete from the front. The ring of parallel arrays avoids an object for each append. It
- * is allocated with the first append, because nobody waits in most partitions of a node.
+ * ascend, so appends always complete from the front. The ring of numbers avoids an object for each append, and keeps an
+ * append in one or two cache lines. It is allocated with the first append, because nobody waits in most partitions of a
+ * node.
  */
 export class AppendQueue {
+  /** Its length is a power of two. */
   #sinks: AppendSink[] = [];
-  #refs = noIntegers;
-  /** The complement of `at` after the memory of the append was released. */
-  #ats = noIntegers;
-  #baseOffsets = noOffsets;
-  #nextOffsets = noOffsets;
-  #appendTimes = noOffsets;
+  #numbers = noNumbers;
   #head = 0;
   #count = 0;
 
@@ -62,69 +65,41 @@ export class AppendQueue {
     nextOffset: number,
     logAppendTimeMs: number,
   ): void {
-    if (this.#count === this.#refs.length) this.#grow();
-    const index = (this.#head + this.#count++) & (this.#refs.length - 1);
+    if (this.#count === this.#sinks.length) this.#grow();
+    let waiting = this.#count++;
+    // A duplicate waits as long as its original, and later appends may already be in the queue.
+    for (; waiting > 0 && this.#read(waiting - 1, NEXT_OFFSET) > nextOffset; waiting--) this.#moveBack(waiting - 1);
+    const index = this.#indexOf(waiting);
+    const numbers = this.#numbers;
     this.#sinks[index] = sink;
-    this.#refs[index] = ref;
-    this.#ats[index] = at;
-    this.#baseOffsets[index] = baseOffset;
-    this.#nextOffsets[index] = nextOffset;
-    this.#appendTimes[index] = logAppendTimeMs;
-    if (this.#count > 1 && this.#nextOffsets[(index - 1) & (this.#refs.length - 1)]! > nextOffset) {
-      this.#moveForward(index);
-    }
-  }
-
-  /**
-   * Moves a new entry forward until offsets ascend. A duplicate waits as long as its original, and later appends may
-   * already be in the queue.
-   */
-  #moveForward(index: number): void {
-    const mask = this.#refs.length - 1;
-    let at = index;
-    while (at !== this.#head) {
-      const before = (at - 1) & mask;
-      if (this.#nextOffsets[before]! <= this.#nextOffsets[at]!) return;
-      for (const values of [this.#refs, this.#ats, this.#baseOffsets, this.#nextOffsets, this.#appendTimes]) {
-        const value = values[at]!;
-        values[at] = values[before]!;
-        values[before] = value;
-      }
-      const sink = this.#sinks[at]!;
-      this.#sinks[at] = this.#sinks[before]!;
-      this.#sinks[before] = sink;
-      at = before;
-    }
+    numbers[index * NUMBERS + REF] = ref;
+    numbers[index * NUMBERS + AT] = at;
+    numbers[index * NUMBERS + BASE_OFFSET] = baseOffset;
+    numbers[index * NUMBERS + NEXT_OFFSET] = nextOffset;
+    numbers[index * NUMBERS + APPEND_TIME] = logAppendTimeMs;
   }
 
   /** Answers every append that ends at or below `offset`. */
   completeTo(offset: number, logStartOffset: number): void {
-    while (this.#count > 0 && this.#nextOffsets[this.#head]! <= offset) {
-      const index = this.#takeHead();
-      const at = this.#ats[index]!;
-      this.#sinks[index]!.appended(
-        this.#refs[index]!,
-        at < 0 ? ~at : at,
-        0,
-        this.#baseOffsets[index]!,
-        this.#appendTimes[index]!,
-        logStartOffset,
-        at < 0 ? MEMORY_RELEASED : -1,
-      );
+    while (this.#count > 0 && this.#read(0, NEXT_OFFSET) <= offset) {
+      const ref = this.#read(0, REF) | 0;
+      const at = this.#read(0, AT) | 0;
+      const baseOffset = this.#read(0, BASE_OFFSET);
+      const appendTimeMs = this.#read(0, APPEND_TIME);
+      const recordErrorsAt = at < 0 ? MEMORY_RELEASED : -1;
+      this.#takeHead().appended(ref, at < 0 ? ~at : at, 0, baseOffset, appendTimeMs, logStartOffset, recordErrorsAt);
     }
   }
 
   /** Lets the senders reuse the memory of every append that ends at or below `offset`. */
   releaseTo(offset: number): void {
-    const mask = this.#refs.length - 1;
-    for (let waiting = 0; waiting < this.#count; waiting++) {
-      const index = (this.#head + waiting) & mask;
-      if (this.#nextOffsets[index]! > offset) return;
-      const at = this.#ats[index]!;
-      const ref = at < 0 ? undefined : this.#sinks[index]!.released?.(this.#refs[index]!, at);
+    for (let waiting = 0; waiting < this.#count && this.#read(waiting, NEXT_OFFSET) <= offset; waiting++) {
+      const index = this.#indexOf(waiting);
+      const at = this.#read(waiting, AT) | 0;
+      const ref = at < 0 ? undefined : this.#sinks[index]!.released?.(this.#read(waiting, REF) | 0, at);
       if (ref === undefined) continue;
-      this.#refs[index] = ref;
-      this.#ats[index] = ~at;
+      this.#numbers[index * NUMBERS + REF] = ref;
+      this.#numbers[index * NUMBERS + AT] = ~at;
     }
   }
 
@@ -133,58 +108,59 @@ export class AppendQueue {
    * can still be committed.
    */
   giveUpTo(offset: number, errorCode: number): void {
-    while (this.#count > 0 && this.#nextOffsets[this.#head]! <= offset && this.#ats[this.#head]! < 0) {
-      const index = this.#takeHead();
-      this.#sinks[index]!.appended(this.#refs[index]!, ~this.#ats[index]!, errorCode, -1, -1, -1, MEMORY_RELEASED);
+    while (this.#count > 0 && this.#read(0, NEXT_OFFSET) <= offset && this.#read(0, AT) < 0) {
+      const ref = this.#read(0, REF) | 0;
+      const at = ~this.#read(0, AT);
+      this.#takeHead().appended(ref, at, errorCode, -1, -1, -1, MEMORY_RELEASED);
     }
   }
 
   /** Rejects every append that begins at or above `offset`. These are the last ones in the queue. */
   failFrom(offset: number, errorCode: number): void {
-    const mask = this.#refs.length - 1;
     let keep = 0;
-    while (keep < this.#count && this.#baseOffsets[(this.#head + keep) & mask]! < offset) keep++;
-    const failed = this.#count - keep;
-    const first = this.#head + keep;
-    this.#count = keep;
+    while (keep < this.#count && this.#read(keep, BASE_OFFSET) < offset) keep++;
     // A sink may append again when it is called. So remove the entries from the queue before calling the first sink.
-    const refs = new Int32Array(failed);
-    const ats = new Int32Array(failed);
-    const sinks: AppendSink[] = [];
-    for (let index = 0; index < failed; index++) {
-      refs[index] = this.#refs[(first + index) & mask]!;
-      ats[index] = this.#ats[(first + index) & mask]!;
-      sinks.push(this.#sinks[(first + index) & mask]!);
+    const failed: { sink: AppendSink; ref: number; at: number }[] = [];
+    for (let waiting = keep; waiting < this.#count; waiting++) {
+      const sink = this.#sinks[this.#indexOf(waiting)]!;
+      failed.push({ sink, ref: this.#read(waiting, REF) | 0, at: this.#read(waiting, AT) | 0 });
     }
-    for (let index = 0; index < failed; index++) {
-      const at = ats[index]!;
-      sinks[index]!.appended(refs[index]!, at < 0 ? ~at : at, errorCode, -1, -1, -1, at < 0 ? MEMORY_RELEASED : -1);
+    this.#count = keep;
+    for (const { sink, ref, at } of failed) {
+      sink.appended(ref, at < 0 ? ~at : at, errorCode, -1, -1, -1, at < 0 ? MEMORY_RELEASED : -1);
     }
   }
 
-  #takeHead(): number {
-    const index = this.#head;
-    this.#head = (index + 1) & (this.#refs.length - 1);
-    this.#count--;
-    return index;
+  /** Returns the place in the ring of the append that has `waiting` others in front of it. */
+  #indexOf(waiting: number): number {
+    return (this.#head + waiting) & (this.#sinks.length - 1);
   }
 
+  #read(waiting: number, number: number): number {
+    return this.#numbers[this.#indexOf(waiting) * NUMBERS + number]!;
+  }
+
+  #moveBack(waiting: number): void {
+    const from = this.#indexOf(waiting);
+    const to = this.#indexOf(waiting + 1);
+    this.#sinks[to] = this.#sinks[from]!;
+    this.#numbers.copyWithin(to * NUMBERS, from * NUMBERS, (from + 1) * NUMBERS);
+  }
+
+  #takeHead(): AppendSink {
+    const sink = this.#sinks[this.#head]!;
+    // An empty queue begins at the front again, which is more likely to be in the cache.
+    this.#head = --this.#count === 0 ? 0 : this.#indexOf(1);
+    return sink;
+  }
+
+  /** The ring is full. Two copies of it in a row have its appends in order, from `#head` on. */
   #grow(): void {
-    const size = this.#refs.length;
-    const larger = Math.max(sizeMin, size * 2);
-    this.#sinks = rotated(this.#sinks, this.#head, size, new Array<AppendSink>(larger));
-    this.#refs = rotated(this.#refs, this.#head, size, new Int32Array(larger));
-    this.#ats = rotated(this.#ats, this.#head, size, new Int32Array(larger));
-    this.#baseOffsets = rotated(this.#baseOffsets, this.#head, size, new Float64Array(larger));
-    this.#nextOffsets = rotated(this.#nextOffsets, this.#head, size, new Float64Array(larger));
-    this.#appendTimes = rotated(this.#appendTimes, this.#head, size, new Float64Array(larger));
-    this.#head = 0;
+    const old = this.#sinks;
+    const numbers = new Float64Array(Math.max(sizeMin, 2 * old.length) * NUMBERS);
+    numbers.set(this.#numbers);
+    numbers.set(this.#numbers, this.#numbers.length);
+    this.#numbers = numbers;
+    this.#sinks = old.length === 0 ? new Array<AppendSink>(sizeMin) : old.concat(old);
   }
-}
-
-/** Copies a full ring that begins at `head` to the front of `into`. */
-function rotated<T extends { [index: number]: unknown }>(from: T, head: number, size: number, into: T): T {
-  const write = into as { [index: number]: unknown };
-  for (let index = 0; index < size; index++) write[index] = from[(head + index) & (size - 1)];
-  return into;
 }

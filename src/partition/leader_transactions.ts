@@ -1,6 +1,6 @@
-import { youngMap } from '../base/short_lived.ts';
 import type { LogProducers } from '../log/log_producers.ts';
 import { producerIdAt, toProducerId, type ProducerId } from '../log/producer_id.ts';
+import { ProducerMap } from '../log/producer_map.ts';
 import type { Marker } from '../log/transaction_marker.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import { PRODUCER_ID_AT, producerEpochOf } from '../protocol/record_batch.ts';
@@ -20,7 +20,7 @@ export class LeaderTransactions {
   readonly #producers: LogProducers;
   readonly #all: VerificationGuards;
   readonly #inherited: (producerId: ProducerId) => void;
-  #guards = new Map<ProducerId, Guard>();
+  readonly #guards = new ProducerMap<Guard>();
 
   /** @param inherited see `LeaderHost.inherited` */
   constructor(producers: LogProducers, all: VerificationGuards, inherited: (producerId: ProducerId) => void) {
@@ -41,7 +41,6 @@ export class LeaderTransactions {
     const latest = this.#producers.latest(producerId);
     if (epoch < latest.epoch) return -ErrorCode.INVALID_PRODUCER_EPOCH;
     if (epoch === latest.epoch && latest.isOpen) return 0;
-    this.#guards = youngMap(this.#guards);
     this.#producers.guarded = this.#guards;
     const guard = this.#all.obtain(this.#guards, producerId, nowMs);
     // In transaction version 2, each transaction has a new epoch, whose sequence numbers begin with 0.

@@ -1,13 +1,14 @@
-import { youngSet } from '../base/short_lived.ts';
+import { LinkedList, type Linked } from '../base/linked_list.ts';
 import type { ProducerId } from '../log/producer_id.ts';
+import type { ProducerMap } from '../log/producer_map.ts';
 
 /** What a leader remembers of a producer from the verification of a transaction until its marker (KIP-890). */
-export interface Guard {
+export interface Guard extends Linked<Guard> {
   /** Positive. An append proves with it that no marker came between its verification and itself. */
   readonly number: number;
   readonly producerId: ProducerId;
   /** The guards of the same leader. */
-  readonly home: Map<ProducerId, Guard>;
+  readonly home: ProducerMap<Guard>;
   /** The highest epoch that was to be verified. */
   epoch: number;
   /** Whether the verification that first named this epoch was one of transaction version 2. */
@@ -26,11 +27,11 @@ export interface Guard {
  */
 export class VerificationGuards {
   /** The one that was used longest ago comes first. */
-  #all = new Set<Guard>();
+  readonly #all = new LinkedList<Guard>();
   #lastNumber = 0;
 
   /** Returns the producer's guard in `home`, which is created if necessary. */
-  obtain(home: Map<ProducerId, Guard>, producerId: ProducerId, nowMs: number): Guard {
+  obtain(home: ProducerMap<Guard>, producerId: ProducerId, nowMs: number): Guard {
     let guard = home.get(producerId);
     if (guard === undefined) {
       if (this.#all.size >= GUARDS_MAX) this.#dropOldest(GUARDS_MAX * KEPT_SHARE);
@@ -44,31 +45,28 @@ export class VerificationGuards {
         firstSequence: 0,
         confirmedEpoch: null,
         usedMs: nowMs,
+        previous: null,
+        next: null,
       };
-      home.set(producerId, guard);
-    } else this.#all.delete(guard);
+      home.add(guard);
+    } else this.#all.remove(guard);
     guard.usedMs = nowMs;
-    this.#all = youngSet(this.#all).add(guard);
+    this.#all.add(guard);
     return guard;
   }
 
   drop(guard: Guard): void {
     guard.home.delete(guard.producerId);
-    this.#all.delete(guard);
+    this.#all.remove(guard);
   }
 
   expire(nowMs: number): void {
-    for (const guard of this.#all) {
-      if (nowMs - guard.usedMs < GUARD_AGE_MS_MAX) return;
-      this.drop(guard);
-    }
+    const all = this.#all;
+    while (all.first !== null && nowMs - all.first.usedMs >= GUARD_AGE_MS_MAX) this.drop(all.first);
   }
 
   #dropOldest(kept: number): void {
-    for (const guard of this.#all) {
-      if (this.#all.size <= kept) return;
-      this.drop(guard);
-    }
+    while (this.#all.size > kept) this.drop(this.#all.first!);
   }
 }
 

@@ -1,3 +1,4 @@
+import { LinkedList } from '../../base/linked_list.ts';
 import { youngSet } from '../../base/short_lived.ts';
 import { TimerQueue } from '../../base/timer_queue.ts';
 import { clientCall, type CallHeader } from '../../calls/call_header.ts';
@@ -28,8 +29,8 @@ interface Track {
   /** Index in `MARKER_WAITS`. */
   readonly index: number;
   readonly header: CallHeader<typeof Call.WriteTxnMarkers>;
-  readonly toShards: Map<number, Set<Delivery>>;
-  readonly toBrokers: Map<number, Set<Delivery>>;
+  readonly toShards: Map<number, LinkedList<Delivery>>;
+  readonly toBrokers: Map<number, LinkedList<Delivery>>;
   readonly lanes: BrokerLanes;
 }
 
@@ -50,9 +51,9 @@ export class MarkerCourier implements MarkerSender {
   #transactions = new Set<EndingTransaction>();
   /** Transactions whose `done` is due. */
   #complete = new Set<EndingTransaction>();
-  #due = new Set<Delivery>();
+  readonly #due = new LinkedList<Delivery>();
   /** By the time at which the backoff ends, which is also its token in `#backoffEnds`. */
-  readonly #backingOff = new Map<number, Set<Delivery>>();
+  readonly #backingOff = new Map<number, LinkedList<Delivery>>();
   readonly #backoffEnds = new TimerQueue();
   /** One for each of `MARKER_WAITS`. */
   readonly #tracks: readonly Track[];
@@ -81,7 +82,6 @@ export class MarkerCourier implements MarkerSender {
     const transaction = new EndingTransaction(marker, topics, done, nowMs);
     if (transaction.isComplete) this.#complete.add(transaction);
     else this.#transactions = youngSet(this.#transactions).add(transaction);
-    this.#due = youngSet(this.#due);
     transaction.forEach((delivery) => delivery.moveTo(this.#due));
     this.#reviewMs = Math.min(this.#reviewMs, nowMs + REVIEW_MS);
     this.#options.wake();
@@ -108,7 +108,8 @@ export class MarkerCourier implements MarkerSender {
       for (const { attempt, outcome } of this.#outcomes.splice(0)) this.#take(attempt, outcome, nowMs);
     }
     for (let endMs = this.#backoffEnds.takeDue(nowMs); endMs >= 0; endMs = this.#backoffEnds.takeDue(nowMs)) {
-      for (const delivery of this.#backingOff.get(endMs)!) delivery.moveTo(this.#due);
+      const ended = this.#backingOff.get(endMs)!;
+      while (ended.first !== null) ended.first.moveTo(this.#due);
       this.#backingOff.delete(endMs);
     }
     if (this.#due.size > 0) this.#routeDue(nowMs);
@@ -146,10 +147,9 @@ export class MarkerCourier implements MarkerSender {
   }
 
   #routeDue(nowMs: number): void {
-    let left = ROUTED_A_TURN;
-    for (const delivery of this.#due) {
-      if (left-- === 0) return this.#options.wake();
-      this.#route(delivery, nowMs);
+    for (let left = ROUTED_A_TURN; this.#due.first !== null; left--) {
+      if (left === 0) return this.#options.wake();
+      this.#route(this.#due.first, nowMs);
     }
   }
 
@@ -193,7 +193,7 @@ export class MarkerCourier implements MarkerSender {
     }
     for (const [broker, queue] of toBrokers) {
       if (!hasAddress(broker, this.#options)) {
-        for (const one of queue) this.#backOff(one, { cause: 'noAddress' }, nowMs);
+        while (queue.first !== null) this.#backOff(queue.first, { cause: 'noAddress' }, nowMs);
       }
       while (queue.size > 0 && lanes.freeMs(broker) <= nowMs) {
         this.#request(broker, new Attempt(queue, index, nowMs), lanes);
@@ -223,7 +223,7 @@ export class MarkerCourier implements MarkerSender {
 
   #take(attempt: Attempt, outcome: WriteTxnMarkersResponse | Obstacle, nowMs: number): void {
     if ('cause' in outcome) {
-      for (const delivery of attempt.deliveries) this.#failed(delivery, outcome, nowMs);
+      while (attempt.deliveries.first !== null) this.#failed(attempt.deliveries.first, outcome, nowMs);
       return;
     }
     const overtaken: Delivery[] = [];
@@ -284,9 +284,9 @@ export class MarkerCourier implements MarkerSender {
   }
 }
 
-function queueOf(queues: Map<number, Set<Delivery>>, key: number): Set<Delivery> {
+function queueOf(queues: Map<number, LinkedList<Delivery>>, key: number): LinkedList<Delivery> {
   let queue = queues.get(key);
-  if (queue === undefined) queues.set(key, (queue = new Set()));
+  if (queue === undefined) queues.set(key, (queue = new LinkedList()));
   return queue;
 }
 

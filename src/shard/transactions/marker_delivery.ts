@@ -1,3 +1,4 @@
+import { LinkedList } from '../../base/linked_list.ts';
 import type { Marker } from '../../log/transaction_marker.ts';
 import type { TopicPartitions } from '../../partition/transaction_verifier.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
@@ -51,8 +52,10 @@ export class Delivery {
   readonly transaction: EndingTransaction;
   readonly topic: string;
   readonly partition: number;
-  /** The set that contains it. Null once it is done or cancelled. */
-  place: Set<Delivery> | null = null;
+  /** The list that contains it. Null once it is done or cancelled. */
+  place: LinkedList<Delivery> | null = null;
+  previous: Delivery | null = null;
+  next: Delivery | null = null;
   /** The request of which `place` is a part, if it is in flight. */
   attempt: Attempt | null = null;
   /** What the metadata said when its destination was chosen: the slot, the version of its columns, and the leader. */
@@ -71,9 +74,10 @@ export class Delivery {
     this.partition = partition;
   }
 
-  moveTo(place: Set<Delivery> | null): void {
-    this.place?.delete(this);
-    this.place = place?.add(this) ?? null;
+  moveTo(place: LinkedList<Delivery> | null): void {
+    this.place?.remove(this);
+    place?.add(this);
+    this.place = place;
     this.attempt = null;
   }
 }
@@ -85,18 +89,18 @@ export class Attempt {
   /** Index in `MARKER_WAITS`. */
   readonly track: number;
   /** The markers for which its response still counts. */
-  readonly deliveries = new Set<Delivery>();
+  readonly deliveries = new LinkedList<Delivery>();
   /** Closes its connection. Null for a call. */
   abandon: (() => void) | null = null;
   readonly #byProducer = new Map<bigint, EndingTransaction>();
 
   /** Takes markers from the front of `queue`. A response names only the producer, so each has one transaction in it. */
-  constructor(queue: Set<Delivery>, track: number, sentMs: number) {
+  constructor(queue: LinkedList<Delivery>, track: number, sentMs: number) {
     this.track = track;
     this.sentMs = sentMs;
     const parts = new Map<EndingTransaction, { marker: Marker; topics: Map<string, number[]> }>();
-    for (const delivery of queue) {
-      if (this.deliveries.size === MARKERS_MAX) break;
+    while (queue.first !== null && this.deliveries.size < MARKERS_MAX) {
+      const delivery = queue.first;
       const { transaction, topic, partition } = delivery;
       let part = parts.get(transaction);
       if (part === undefined) {
@@ -134,7 +138,7 @@ export class Attempt {
       }
     }
     // The response has left these out.
-    for (const delivery of this.deliveries) take(delivery, ErrorCode.UNKNOWN_SERVER_ERROR);
+    while (this.deliveries.first !== null) take(this.deliveries.first, ErrorCode.UNKNOWN_SERVER_ERROR);
   }
 }
 

@@ -2,20 +2,50 @@ import { youngSet } from '../../base/short_lived.ts';
 import { executorOf, type Executor } from '../../calls/executor.ts';
 import { Call } from '../../calls/table.ts';
 import type { Marker } from '../../log/transaction_marker.ts';
+import type { AppendSink } from '../../partition/append_queue.ts';
 import { ErrorCode, errorName } from '../../protocol/errors.ts';
 import type { WriteTxnMarkersRequest, WriteTxnMarkersResponse } from '../../protocol/schema/27_write_txn_markers.ts';
 import type { LinkOptions } from './link_options.ts';
 import { MARKER_WAITS, trackOfSender } from './marker_waits.ts';
 
-/**
- * Appends a marker to the partition in a slot of this shard. Calls `settled` once, at once or later, when the marker is
- * committed or rejected.
- */
-export type WriteMarker = (
-  place: { readonly slot: number; readonly topic: string; readonly partition: number },
-  marker: Marker,
-  settled: (errorCode: number) => void,
-) => void;
+/** Appends a marker to a partition of this shard. Settles it once, at once or later, when it is committed or rejected. */
+export type WriteMarker = (place: MarkerPlace, marker: Marker) => void;
+
+/** Where one marker goes, and its part of the response. It is one object, because a call can have thousands. */
+export class MarkerPlace implements AppendSink {
+  readonly slot: number;
+  readonly topic: string;
+  readonly partitionIndex: number;
+  errorCode: number;
+  readonly #settled: (place: MarkerPlace, errorCode: number) => void;
+
+  /** @param slot -1 if the partition does not exist */
+  constructor(
+    slot: number,
+    topic: string,
+    partition: number,
+    settled: (place: MarkerPlace, errorCode: number) => void,
+  ) {
+    this.slot = slot;
+    this.topic = topic;
+    this.partitionIndex = partition;
+    this.errorCode = slot < 0 ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.REQUEST_TIMED_OUT;
+    this.#settled = settled;
+  }
+
+  settle(errorCode: number): void {
+    this.#settled(this, errorCode);
+  }
+
+  appended(_ref: number, _at: number, errorCode: number): void {
+    this.settle(errorCode);
+  }
+
+  /** Without this, the marker would wait for slow followers without a limit, and so would the appends behind it. */
+  released(ref: number): number {
+    return ref;
+  }
+}
 
 /** A call whose markers are not all committed. */
 interface Waiting {
@@ -82,27 +112,23 @@ export class MarkerWrites {
     const settleOne = (): void => {
       if (--missing === 0 && calls.delete(waiting)) waiting.answer();
     };
+    const settled = (place: MarkerPlace, errorCode: number): void => {
+      place.errorCode = TOLD.get(errorCode) ?? this.#unexpected(errorCode, place.topic, place.partitionIndex);
+      this.#addBacklog(place.slot, -1);
+      settleOne();
+    };
     const markers = request.markers.map((entry) => {
       const { producerId, producerEpoch, coordinatorEpoch, transactionResult: isCommit, transactionVersion } = entry;
       const marker = { producerId, producerEpoch, coordinatorEpoch, isCommit, transactionVersion };
       const topics = entry.topics.map(({ name, partitionIndexes }) => {
         const topic = this.#options.image.topicByName(name);
-        const partitions = partitionIndexes.map((partitionIndex) => {
-          const slot = topic?.slotOf(partitionIndex) ?? -1;
-          if (slot < 0) return { partitionIndex, errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION };
-          const result: { partitionIndex: number; errorCode: number } = {
-            partitionIndex,
-            errorCode: ErrorCode.REQUEST_TIMED_OUT,
-          };
-          if (this.#isBackedUp(slot)) return result;
+        const partitions = partitionIndexes.map((partition) => {
+          const place = new MarkerPlace(topic?.slotOf(partition) ?? -1, name, partition, settled);
+          if (place.slot < 0 || this.#isBackedUp(place.slot)) return place;
           missing++;
-          this.#addBacklog(slot, 1);
-          this.#write({ slot, topic: name, partition: partitionIndex }, marker, (errorCode) => {
-            result.errorCode = TOLD.get(errorCode) ?? this.#unexpected(errorCode, name, partitionIndex);
-            this.#addBacklog(slot, -1);
-            settleOne();
-          });
-          return result;
+          this.#addBacklog(place.slot, 1);
+          this.#write(place, marker);
+          return place;
         });
         return { name, partitions };
       });

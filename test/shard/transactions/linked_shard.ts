@@ -95,7 +95,9 @@ export class LinkedShard {
       ask: (...parameters) => this.calls.ask(...parameters),
       wake,
     };
-    this.links = buildTransactionLinks(options, ({ partition }, marker, settle) => {
+    this.links = buildTransactionLinks(options, (place, marker) => {
+      const partition = place.partitionIndex;
+      const settle = (errorCode: number): void => place.settle(errorCode);
       this.writes.push({ partition, marker, settle });
       const outcome = this.outcomeOf(partition);
       if (outcome !== null) settle(outcome);
