@@ -7,6 +7,7 @@ import { LimitTarget } from './limit_target.ts';
 import { GeneratorProcess } from './load/client.ts';
 import type { BrokerAddress } from './load/session.ts';
 import { PagePool } from './measure/page_pool.ts';
+import { takingTurns, type HandOver } from './measure/turns.ts';
 import type { Progress } from './progress.ts';
 import type { LoadRowResult, RowResult, StateRowResult, StateTarget } from './result.ts';
 import { benchRows, SHARD_COUNTS, type BenchRow, type LoadRow, type StateRow } from './rows.ts';
@@ -240,12 +241,15 @@ class Matrix {
       const shards = row.state === 'loaded' ? row.count : this.#options.shards;
       const settings = [...STATE_SETTINGS, ...(row.settings ?? []), ...this.#options.overrides];
       const own = new BuiltSubject(this.#directory, this.#tree, shards, settings);
-      const limit = await this.#repeat(row, 'limit', () => measureLimit(row, shards, tools));
-      const targets: StateTarget[] = [];
-      for (const subject of other === null ? [own] : [own, other]) {
-        targets.push(await this.#repeat(row, subject.name, () => measureState(row, subject, tools)));
-      }
-      const measured = [...targets, limit].filter(({ figures }) => figures.length > 0);
+      // Millrace warms up last, because V8 discards compiled code while it waits.
+      const [limit, ...targets] = await takingTurns([
+        (handOver) => this.#repeat(row, 'limit', () => measureLimit(row, shards, { ...tools, handOver })),
+        ...(other === null ? [own] : [other, own]).map(
+          (subject) => (handOver: HandOver) =>
+            this.#repeat(row, subject.name, () => measureState(row, subject, { ...tools, handOver })),
+        ),
+      ]);
+      const measured = [...targets.toReversed(), limit!].filter(({ figures }) => figures.length > 0);
       results.push({
         kind: 'state',
         name: row.name,

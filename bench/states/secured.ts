@@ -6,6 +6,7 @@ import { ProduceTraffic } from '../load/produce.ts';
 import { buildBatch } from '../load/record_batch.ts';
 import { LogLinearHistogram } from '../measure/histogram.ts';
 import { cpuSecondsBetween, readProcessCpu } from '../measure/proc_stat.ts';
+import type { HandOver } from '../measure/turns.ts';
 import { bystanderRow, securedRows } from '../rows.ts';
 import { measure } from '../runner.ts';
 import { SecuredClient } from '../secured/client.ts';
@@ -49,31 +50,34 @@ async function measureAll(
   target: Target,
   securedPort: number | null,
   warmUpSeconds: number,
-  { seconds, repetitions, pages }: StateTools,
+  { seconds, repetitions, pages, handOver }: StateTools,
 ): Promise<StateFigures> {
   const generator = new SecuredGenerator(securedPort);
   const newcomers = new Worker(new URL('../secured/newcomers.ts', import.meta.url));
-  const round = async (seconds: number): Promise<StateFigures> => {
+  const round = async (seconds: number, afterRun: HandOver | null): Promise<StateFigures> => {
     const figures: StateFigures[number][] = [];
     for (const row of securedRows) {
       const bounds = { seconds, warmUpSeconds: seconds * LEAD_SHARE, pages };
       const { cpu, requests } = await measure(bounds, row, target, generator);
       const value = ((cpu!.user + cpu!.kernel) * 1e6) / requests;
       figures.push({ name: `${row.title}, CPU of a request`, unit: 'µs', value });
+      await afterRun?.();
     }
     await target.open(bystanderRow, generator);
     await generator.closeConnections();
     figures.push(...(await besideNewcomers(generator.job!, target.pid!, newcomers, seconds * BYSTANDER_RUN_FACTOR)));
     await target.close(bystanderRow);
+    await afterRun?.();
     return figures;
   };
   try {
     // All loads take turns during the warm-up, so that the compiled code fits them all.
     for (const untilMs = performance.now() + warmUpSeconds * 1000; performance.now() < untilMs;) {
-      await round(seconds / 2);
+      await round(seconds / 2, null);
     }
+    await handOver();
     const figures: StateFigures[number][] = [];
-    for (let left = repetitions; left > 0; left--) figures.push(...(await round(seconds)));
+    for (let left = repetitions; left > 0; left--) figures.push(...(await round(seconds, handOver)));
     return figures;
   } finally {
     generator.end();

@@ -2,7 +2,6 @@
 import { checkCreateTopic, createTopicFrame } from '../load/frames.ts';
 import { deleteTopic, exchange, type BrokerAddress } from '../load/session.ts';
 import { LogLinearHistogram } from '../measure/histogram.ts';
-import type { PagePool } from '../measure/page_pool.ts';
 import { QuorumOfThree } from '../quorum_of_three.ts';
 import { Ledger, Producer } from '../transactions/producers.ts';
 import type { StateFigures, StateTools } from './measurement.ts';
@@ -43,15 +42,16 @@ interface Latencies {
 export async function transact(subject: Subject, producers: number, tools: StateTools): Promise<StateFigures> {
   const warmUp = subject instanceof BuiltSubject ? OWN_WARM_UP_SECONDS : tools.warmUp;
   const alone = await subject.use(({ address, pid }) =>
-    measure({ brokers: [address], pids: [pid] }, producers, warmUp, tools.pages),
+    measure({ brokers: [address], pids: [pid] }, producers, warmUp, tools),
   );
   if (subject.controller === null) return alone;
   const options = { withBrokers: true, settings: CLUSTER_SETTINGS };
   const cluster = await QuorumOfThree.start(subject.controller, tools.directory, options);
   try {
     await registered(cluster.brokers);
-    // Three processes compile their code on the same cores.
-    return [...alone, ...(await measure(cluster, producers, 2 * warmUp, tools.pages))];
+    // Three processes compile their code on the same cores. Three JVMs would go on with that during another's turn.
+    const withoutTurns = { pages: tools.pages, handOver: () => Promise.resolve() };
+    return [...alone, ...(await measure(cluster, producers, 2 * warmUp, withoutTurns))];
   } finally {
     await cluster.end();
   }
@@ -61,7 +61,7 @@ async function measure(
   { brokers, pids }: Brokers,
   teamSize: number,
   warmUpSeconds: number,
-  pages: PagePool,
+  { pages, handOver }: Pick<StateTools, 'pages' | 'handOver'>,
 ): Promise<StateFigures> {
   const ledger = await makeTopic(brokers);
   const teams: Producer[][] = [];
@@ -81,6 +81,7 @@ async function measure(
       { name: `${title}, transaction, p50`, unit: 'ms', value: whole.percentile(0.5) / 1000 },
       { name: `${title}, transaction, p99`, unit: 'ms', value: whole.percentile(0.99) / 1000 },
     );
+    await handOver();
   };
   try {
     for (const { partitions } of LOADS) teams.push(await startProducers(ledger, teamSize, partitions));
@@ -88,6 +89,7 @@ async function measure(
       for (const team of teams) await load(team, warmUpSeconds / WARM_UP_ROUNDS / teams.length, 0, newLatencies());
     }
     await ledger.verify();
+    await handOver();
     for (let round = 0; round < RUNS; round++) {
       for (const [index, { title, rate }] of LOADS.entries()) {
         const paced = brokers.length === 1 ? rate : rate / 2;
