@@ -97,19 +97,25 @@ export class CoordinatorQuestions implements TransactionVerifier {
     return nextMs;
   }
 
-  /** Passes on as many answers as fit into a turn, and gives up the questions that have waited too long. */
-  takeAnswers(nowMs: number): void {
+  /**
+   * Passes on as many answers as fit into a turn, and gives up the questions that have waited too long. Returns the
+   * number of partitions in the answers.
+   */
+  takeAnswers(nowMs: number): number {
     for (const question of this.#open) {
       if (question.untilMs > nowMs) break;
       this.#settle(question, UNAVAILABLE);
     }
-    if (this.#answers.length === 0) return;
+    if (this.#answers.length === 0) return 0;
     let taken = 0;
-    for (let left = PARTITIONS_A_TURN; left > 0 && taken < this.#answers.length; taken++) {
-      for (const { partitions } of this.#answers[taken]!.question.verification.topics) left -= partitions.length;
+    let partitionCount = 0;
+    for (; partitionCount < PARTITIONS_A_TURN && taken < this.#answers.length; taken++) {
+      const { topics } = this.#answers[taken]!.question.verification;
+      for (const { partitions } of topics) partitionCount += partitions.length;
     }
     for (const { question, errorOf } of this.#answers.splice(0, taken)) question.done(errorOf);
     if (this.#answers.length > 0) this.#options.wake();
+    return partitionCount;
   }
 
   /** Sends the questions that have gathered. */
@@ -289,7 +295,7 @@ const CLIENT_LIMITS = { requestTimeoutMs: 10_000, retryBackoffMs: 20 };
 /** Longer than a coordinator lets a request wait for the markers of the previous transaction. */
 const LATE_MS = 500;
 /** Each answer lets a request append to its partitions. A commit that arrives meanwhile waits for the end of the turn. */
-const PARTITIONS_A_TURN = 256;
+const PARTITIONS_A_TURN = 384;
 const QUIET_MS = 30_000;
 const BATCH_BYTES = 64 * 1024;
 

@@ -143,4 +143,4 @@ export class Attempt {
 }
 
 /** The owner appends the markers of one call in one turn. More would share more writes, but hold up commits. */
-const MARKERS_MAX = 512;
+const MARKERS_MAX = 768;

@@ -62,6 +62,8 @@ interface Waiting {
  * not held back. The marker stays in memory until it is committed, so a partition with a backlog takes no further ones.
  */
 export class MarkerWrites {
+  /** Number of markers that were given to the logs since the start. */
+  written = 0;
   readonly #options: LinkOptions;
   readonly #write: WriteMarker;
   /** One set for each of `MARKER_WAITS`, so each has the order of its deadlines. */
@@ -126,6 +128,7 @@ export class MarkerWrites {
           const place = new MarkerPlace(topic?.slotOf(partition) ?? -1, name, partition, settled);
           if (place.slot < 0 || this.#isBackedUp(place.slot)) return place;
           missing++;
+          this.written++;
           this.#addBacklog(place.slot, 1);
           this.#write(place, marker);
           return place;

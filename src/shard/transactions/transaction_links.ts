@@ -31,6 +31,10 @@ export function buildTransactionLinks(options: LinkOptions, writeMarker: WriteMa
   let questions: CoordinatorQuestions | null = null;
   let isStopping = false;
   let isClosed = false;
+  /** Partitions that were verified since the start, and the sum of those and the markers when this turn began. */
+  let verified = 0;
+  let appendsBefore = 0;
+  let isShortTurn = false;
   const writes = new MarkerWrites(options, writeMarker);
   return {
     markers: { send: (marker, topics, done) => (courier ??= new MarkerCourier(options)).send(marker, topics, done) },
@@ -41,11 +45,18 @@ export function buildTransactionLinks(options: LinkOptions, writeMarker: WriteMa
       },
     },
     executors: () => [writes.executor()],
-    takeAnswers: (nowMs) => questions?.takeAnswers(nowMs),
+    takeAnswers(nowMs) {
+      // A response leaves at the end of its turn. So a commit that has waited for one long turn must not be in another.
+      const appends = verified + writes.written;
+      isShortTurn = appends - appendsBefore >= LONG_TURN_APPENDS;
+      appendsBefore = appends;
+      if (isShortTurn) options.wake();
+      else verified += questions?.takeAnswers(nowMs) ?? 0;
+    },
     tick(nowMs) {
       writes.tick(nowMs);
       if (isClosed) return;
-      courier?.tick(nowMs);
+      if (!isShortTurn) courier?.tick(nowMs);
       questions?.send(nowMs);
     },
     nextMs: () =>
@@ -66,3 +77,6 @@ export function buildTransactionLinks(options: LinkOptions, writeMarker: WriteMa
     },
   };
 }
+
+/** After a turn with so many batches and markers of transactions, the next one begins no others. */
+const LONG_TURN_APPENDS = 256;

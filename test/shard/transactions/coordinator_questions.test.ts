@@ -67,7 +67,7 @@ test('a turn passes on the answers for a few hundred partitions, in order, and t
   }
   shard.links.answerWaiting();
   shard.links.takeAnswers(0);
-  assert.equal(answered.join(''), 'abc');
+  assert.equal(answered.join(''), 'abcd');
   shard.pass(1);
   assert.equal(answered.join(''), 'abcdefgh');
 });

@@ -260,7 +260,14 @@ test('100,000 partitions get one marker each, a bounded number in each turn', ()
   );
   const ending = end(shard, 7, partitions);
   shard.links.tick(0);
-  assert.equal(shard.writes.length, 512);
+  assert.equal(shard.writes.length, 768);
+  // A short turn follows each long one, for the requests that have come meanwhile.
+  const afterTurns = [1, 2].map(() => {
+    shard.links.takeAnswers(0);
+    shard.links.tick(0);
+    return shard.writes.length;
+  });
+  assert.deepEqual(afterTurns, [768, 2 * 768]);
   shard.pass(100);
   assert.deepEqual([ending.done, shard.writes.length], [1, 100_000]);
 });
