@@ -49,6 +49,7 @@ export class JoiningConnection implements SocketEvents {
   /** True from a request until the kernel has taken its response. */
   #isBusy = false;
   #hasFailedLogin = false;
+  #isClosed = false;
 
   constructor(socket: Socket, options: JoiningConnectionOptions) {
     const { ports, landing, sessionOf, sasl } = options;
@@ -91,6 +92,7 @@ export class JoiningConnection implements SocketEvents {
   }
 
   closed(): void {
+    this.#isClosed = true;
     this.#deadline?.cancel();
     this.#login?.close();
     this.#options.closed(this);
@@ -131,6 +133,8 @@ export class JoiningConnection implements SocketEvents {
     message: Message<Response>,
     value: Encodable<Message<Response>>,
   ): void {
+    // The response to a failed login is held back, and the connection may end meanwhile.
+    if (this.#isClosed) return;
     const writer = new ByteWriter((text) => this.#options.ports.kernels.encodeText(text));
     const start = beginFrame(writer);
     writeResponseHeader(writer, apiKey, version, correlationId);
