@@ -42,7 +42,7 @@ export const compactionBugs: readonly PlantedBug[] = [
   compactionBug('aborted-records-count', 25, 'an aborted record replaces an older one', /I12/, () =>
     replaceMethod(TransactionFates.prototype, 'abortedAt', () => () => null),
   ),
-  compactionBug('open-transactions-compacted', 0, 'records above the last stable offset are compacted', /I12/, () => {
+  compactionBug('open-transactions-compacted', 2, 'records above the last stable offset are compacted', /I12/, () => {
     const original = Object.getOwnPropertyDescriptor(LogProducers.prototype, 'firstUnstableOffset')!;
     Object.defineProperty(LogProducers.prototype, 'firstUnstableOffset', { ...original, get: () => Infinity });
     return () => Object.defineProperty(LogProducers.prototype, 'firstUnstableOffset', original);
@@ -62,7 +62,7 @@ export const compactionBugs: readonly PlantedBug[] = [
           },
       ),
   ),
-  compactionBug('position-survives-replacement', 23, 'readers use old positions in new segments', /I1|reader/, () =>
+  compactionBug('position-survives-replacement', 32, 'readers use old positions in new segments', /I1|reader/, () =>
     replaceMethod(RowPublication.prototype, 'hideSegments', () => () => {}),
   ),
   compactionBug('deleted-records-back', 4, 'a crash during a compaction moves the log start back', /I4/, () =>
@@ -93,7 +93,7 @@ export const compactionBugs: readonly PlantedBug[] = [
       return () => undoes.forEach((undo) => undo());
     },
   ),
-  compactionBug('first-segments-forgotten', 63, 'only the later segments are replaced', /I12/, () =>
+  compactionBug('first-segments-forgotten', 32, 'only the later segments are replaced', /I12/, () =>
     replaceMethod(
       PartitionLog.prototype,
       'replaceSegments',

@@ -13,7 +13,7 @@ const bug = bugIn('security');
 export const securityBugs: readonly PlantedBug[] = [
   bug(
     'removed-acl-remembered',
-    1,
+    0,
     'decisions are remembered although an ACL was removed',
     /forbidden request|allowed request/,
     () =>
@@ -30,7 +30,7 @@ export const securityBugs: readonly PlantedBug[] = [
   ),
   bug(
     'snapshot-keeps-acls',
-    5,
+    2,
     'a snapshot from the leader adds ACLs, but removes none',
     /applied metadata differs/,
     () =>
