@@ -157,6 +157,15 @@ export class ServerLogin {
     this.#fail(null, this.#exchange!.mechanism.name, why, respond);
   }
 
+  /**
+   * Calls `end` when the server may close its side: at once, or a moment after the response to a failed login. kafka-python
+   * discards a response that it reads together with the end, and then reports a timeout instead of the cause.
+   */
+  whenMayEnd(end: () => void): void {
+    if (this.#stage === 'failed') this.#listener.clock.schedule(LINGER_MS, end);
+    else end();
+  }
+
   /** Called when the connection has closed. */
   close(): void {
     this.#stage = 'failed';
@@ -252,6 +261,7 @@ export const LOGIN_MS_MAX = 10_000;
 const FIRST_FRAME_BYTES_MAX = 64 * 1024;
 /** The longest login, with GSSAPI, takes six. */
 const REQUESTS_MAX = 16;
+const LINGER_MS = 250;
 /** Re-authentications of one connection are at least this far apart. */
 const REAUTHENTICATION_MS_MIN = 1000;
 /** Clients convert the lifetime to nanoseconds or set a timer for it, which can overflow (KAFKA-14604). */

@@ -320,12 +320,11 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
     return nowMs - this.progressMs;
   }
 
-  /** Closes this side of the connection. What the client still sends is read and discarded. */
+  /** Ends the service. What the client still sends is read and discarded. The caller closes this side of the socket. */
   finish(): void {
     this.isOpen = false;
     this.finishedMs = this.#owner.nowMs();
     this.lastActivityMs = this.finishedMs;
-    this.socket.end();
     if (this.#pauses !== 0) this.socket.resumeReading();
   }
 

@@ -306,6 +306,9 @@ export class Connections {
     if (!connection.isOpen) return;
     if (connection.hasEnded && !connection.socket.holdsWrittenBytes) return this.close(connection);
     connection.finish();
+    const end = (): void => void (this.#open.has(connection.id) && connection.socket.end());
+    if (connection.login === null) end();
+    else connection.login.whenMayEnd(end);
   }
 
   /** Called when the TLS handshake is done. With SASL, the login says who the client is, and not its certificate. */

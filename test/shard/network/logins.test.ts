@@ -101,6 +101,8 @@ test('after a wrong password, the client gets the error late, and nothing behind
     assert.deepEqual(idsOf(shard.send(socket, handshake(), authenticate('\0alice\0guess'), ...behind)), [2]);
     shard.pass(100);
     assert.deepEqual(shard.send(socket).map(errorOf), [ErrorCode.SASL_AUTHENTICATION_FAILED]);
+    assert.ok(!socket.hasEnded);
+    shard.pass(250);
     assert.ok(socket.hasEnded);
     socket.close();
   }
@@ -113,6 +115,7 @@ test('ApiVersions in the middle of a login gets an error, and nothing behind it 
   assert.deepEqual(idsOf(shard.send(socket, handshake(), VERSIONS, authenticate(ALICE), METADATA)), [2]);
   shard.pass(100);
   assert.deepEqual(shard.send(socket).map(errorOf), [ErrorCode.ILLEGAL_SASL_STATE]);
+  shard.pass(250);
   assert.ok(socket.hasEnded);
   socket.close();
   shard.assertIdle();
@@ -134,6 +137,7 @@ test('after version 0 of the handshake, tokens are bare frames, and a failure ju
   assert.deepEqual([empty!.length, metadata!.readInt32BE()], [0, 4]);
   assert.equal(shard.send(bad, handshake(0), bare('\0alice\0guess')).length, 1);
   shard.pass(100);
+  shard.pass(250);
   assert.deepEqual([shard.send(bad), bad.hasEnded], [[], true]);
 });
 
