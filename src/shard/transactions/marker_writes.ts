@@ -12,7 +12,7 @@ import { MARKER_WAITS, trackOfSender } from './marker_waits.ts';
 export type WriteMarker = (place: MarkerPlace, marker: Marker) => void;
 
 /** Where one marker goes, and its part of the response. It is one object, because a call can have thousands. */
-export class MarkerPlace implements AppendSink {
+class MarkerPlace implements AppendSink {
   readonly slot: number;
   readonly topic: string;
   readonly partitionIndex: number;
