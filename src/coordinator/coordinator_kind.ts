@@ -1,9 +1,8 @@
 import type { Deadlines } from '../base/deadlines.ts';
 import type { ReceivedCall } from '../calls/call_header.ts';
 import type { CallKind, EncodedCall } from '../calls/call_kind.ts';
-import type { Executor } from '../calls/executor.ts';
-import { codecOf } from '../protocol/codec.ts';
-import { ErrorCode } from '../protocol/errors.ts';
+import { executorOf, type Executor } from '../calls/executor.ts';
+import type { ErrorCode } from '../protocol/errors.ts';
 import type { Decoded, Encodable, Fields, Message } from '../protocol/schema_language.ts';
 import type { CoordinatorWords, PartitionStalls } from './coordinator_stalls.ts';
 import type { CoordinatorState, RecordSink } from './coordinator_state.ts';
@@ -78,20 +77,17 @@ export function coordinatorApi<State, Q extends Fields, R extends Fields>(
   kind: EncodedCall<Q, R>,
   api: DecodedApi<State, Q, R>,
 ): CoordinatorApi<State> {
-  const run = (call: ReceivedCall, state: State | null, errorCode: ErrorCode): void => {
+  type Respond = (body: Decoded<Message<Q>>, client: Client, answer: (response: Encodable<Message<R>>) => void) => void;
+  const run = (call: ReceivedCall, respond: Respond): void => {
     const { apiVersion, client: from } = call;
-    const body = codecOf(kind.request).decode(call.body, apiVersion);
-    if (body === null) return call.fail();
     const client = { apiVersion, clientId: from?.clientId ?? '', clientHost: from === null ? '' : `/${from.address}` };
-    const answer = (response: Encodable<Message<R>>): void =>
-      call.answer((writer) => codecOf(kind.response).encode(writer, apiVersion, response));
-    if (state === null) answer(api.rejection(body, errorCode, client));
-    else api.execute(body, client, state, answer, () => call.fail());
+    executorOf(kind, (body, answer) => respond(body, client, answer)).execute(call);
   };
   return {
     kind,
     waitsDecoded: api.waitsDecoded ?? false,
-    execute: (call, state) => run(call, state, ErrorCode.NONE),
-    reject: (call, errorCode) => run(call, null, errorCode),
+    execute: (call, state) =>
+      run(call, (body, client, answer) => api.execute(body, client, state, answer, () => call.fail())),
+    reject: (call, errorCode) => run(call, (body, client, answer) => answer(api.rejection(body, errorCode, client))),
   };
 }
