@@ -65,7 +65,7 @@ export function coordinatorHandler<Q extends Fields, R extends Fields>(
       const client = clientOf(request, host, Infinity);
       const { thread, header } = coordinatorOf(key, kind, apiVersion, client, host);
       const write = (writer: ByteWriter): void => {
-        if (part === null) writer.raw(host.arenaBytes.subarray(bodyStart, bodyEnd));
+        if (part === null) writer.rawRange(host.arenaBytes, bodyStart, bodyEnd);
         else codecOf(message).encode(writer, apiVersion, part.rest);
       };
       const answered = awaited(request, host, (answer) => {
@@ -76,7 +76,7 @@ export function coordinatorHandler<Q extends Fields, R extends Fields>(
           return respond(request, host, part.complete(decoded));
         }
         const { bytes, position, end } = answer;
-        host.beginResponse(request).raw(bytes.subarray(position, end));
+        host.beginResponse(request).rawRange(bytes, position, end);
         host.complete(request);
       });
       host.ask(thread, header, write, answered);

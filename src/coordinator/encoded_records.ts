@@ -39,10 +39,7 @@ export class EncodedRecords {
   appendTo(batch: RecordBatchWriter, timestamp: number, from: number, to: number): void {
     const { bytes } = this.#memory;
     for (let index = from; index < to; index++) {
-      const keyEnd = this.#ends[2 * index]!;
-      const valueEnd = this.#ends[2 * index + 1]!;
-      const value = valueEnd < 0 ? null : bytes.subarray(keyEnd, valueEnd);
-      batch.append(timestamp, bytes.subarray(this.#startOf(index), keyEnd), value);
+      batch.appendFrom(timestamp, bytes, this.#startOf(index), this.#ends[2 * index]!, this.#ends[2 * index + 1]!);
     }
   }
 

@@ -88,21 +88,34 @@ export class RecordBatchWriter {
 
   /** Appends a record without headers, at the next offset. Copies key and value. */
   append(timestamp: number, key: Uint8Array | null, value: Uint8Array | null): void {
+    const writer = this.#beginRecord(timestamp, key?.byteLength ?? -1, value?.byteLength ?? -1);
+    if (key !== null) writer.raw(key);
+    writer.varint(value?.byteLength ?? -1);
+    if (value !== null) writer.raw(value);
+    writer.varint(0);
+  }
+
+  /** Like `append`, for a key at `[start, keyEnd)` and a value that follows it. `valueEnd` is -1 for a tombstone. */
+  appendFrom(timestamp: number, bytes: Uint8Array, start: number, keyEnd: number, valueEnd: number): void {
+    const valueBytes = valueEnd < 0 ? -1 : valueEnd - keyEnd;
+    const writer = this.#beginRecord(timestamp, keyEnd - start, valueBytes);
+    writer.rawRange(bytes, start, keyEnd);
+    writer.varint(valueBytes);
+    if (valueBytes > 0) writer.rawRange(bytes, keyEnd, valueEnd);
+    writer.varint(0);
+  }
+
+  /** Writes a record up to the length of its key. */
+  #beginRecord(timestamp: number, keyBytes: number, valueBytes: number): ByteWriter {
     const writer = this.#writer!;
     const timestampDelta = timestamp - this.#baseTimestamp;
-    const bodyBytes =
-      1 + varlongBytes(timestampDelta) + varlongBytes(this.#count) + nullableBytes(key) + nullableBytes(value) + 1;
-    writer.varint(bodyBytes);
-    const body = writer.position;
+    writer.varint(bodyBytesOf(timestampDelta, this.#count, keyBytes, valueBytes));
     writer.int8(0);
     writer.varlong(timestampDelta);
-    writer.varint(this.#count);
-    putNullable(writer, key);
-    putNullable(writer, value);
-    writer.varint(0);
-    assert(writer.position - body === bodyBytes, 'the length of a record was computed wrongly');
+    writer.varint(this.#count++);
+    writer.varint(keyBytes);
     this.#maxTimestamp = Math.max(this.#maxTimestamp, timestamp);
-    this.#count++;
+    return writer;
   }
 
   /** Appends a control record. Its key is built from the type. */
@@ -135,18 +148,15 @@ export class RecordBatchWriter {
  * @param valueBytes -1 for a tombstone
  */
 export function recordBytes(offsetDelta: number, keyBytes: number, valueBytes: number): number {
-  const lengths = varlongBytes(offsetDelta) + varlongBytes(keyBytes) + varlongBytes(valueBytes);
-  const bodyBytes = 3 + lengths + keyBytes + Math.max(valueBytes, 0);
+  const bodyBytes = bodyBytesOf(0, offsetDelta, keyBytes, valueBytes);
   return varlongBytes(bodyBytes) + bodyBytes;
 }
 
-function nullableBytes(bytes: Uint8Array | null): number {
-  return bytes === null ? 1 : varlongBytes(bytes.byteLength) + bytes.byteLength;
-}
-
-function putNullable(writer: ByteWriter, bytes: Uint8Array | null): void {
-  writer.varint(bytes === null ? -1 : bytes.byteLength);
-  if (bytes !== null) writer.raw(bytes);
+/** Returns the size of a record behind its length. Its attributes and its count of headers take a byte each. */
+function bodyBytesOf(timestampDelta: number, offsetDelta: number, keyBytes: number, valueBytes: number): number {
+  const deltas = varlongBytes(timestampDelta) + varlongBytes(offsetDelta);
+  const lengths = varlongBytes(keyBytes) + varlongBytes(valueBytes);
+  return 2 + deltas + lengths + Math.max(keyBytes, 0) + Math.max(valueBytes, 0);
 }
 
 /** Size in bytes of an integer's zigzag varint. The integer must be in ±2^52. */
