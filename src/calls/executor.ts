@@ -25,17 +25,28 @@ export function executorOf<Q extends Fields, R extends Fields>(
   return {
     kind,
     execute(call) {
-      const { apiVersion } = call;
-      const body = codecOf(kind.request).decode(call.body, apiVersion);
-      if (body === null) return call.fail();
-      execute(
-        body,
-        (value) => call.answer((writer) => codecOf(kind.response).encode(writer, apiVersion, value)),
-        () => call.fail(),
-        call,
-      );
+      const body = argumentsOf(kind, call);
+      if (body !== null) execute(body, answerOf(kind, call), () => call.fail(), call);
     },
   };
+}
+
+/** Decodes the arguments of a call. If they are malformed, fails the call and returns null. */
+export function argumentsOf<Q extends Fields, R extends Fields>(
+  kind: EncodedCall<Q, R>,
+  call: ReceivedCall,
+): Decoded<Message<Q>> | null {
+  const body = codecOf(kind.request).decode(call.body, call.apiVersion);
+  if (body === null) call.fail();
+  return body;
+}
+
+/** Returns a function that encodes its argument as the answer to a call. */
+export function answerOf<Q extends Fields, R extends Fields>(
+  kind: EncodedCall<Q, R>,
+  call: ReceivedCall,
+): (value: Encodable<Message<R>>) => void {
+  return (value) => call.answer((writer) => codecOf(kind.response).encode(writer, call.apiVersion, value));
 }
 
 /**

@@ -28,8 +28,8 @@ type Answered = (answer: ByteReader | null) => void;
  *
  *     ask ─► message ─► ring ─► message ─► execute ─┬─ answer, in the same turn or much later ─► message ─► ring ─► answered
  *
- * A thread can also call itself. Such a call is encoded and decoded too, but passes no ring. A node with one shard thus
- * runs the same code as one with many.
+ * A thread can also call itself. The arguments and the answer are encoded and decoded then too, so that a node with one
+ * shard runs the same handlers and executors as one with many.
  */
 export class ThreadCalls {
   readonly #options: ThreadCallsOptions;
@@ -38,6 +38,8 @@ export class ThreadCalls {
   /** Callbacks of the calls that were not answered yet, by the number of the call. */
   #unanswered = new Map<number, Answered>();
   #nextNumber = 0;
+  /** Number of calls to this thread itself that were not answered yet. */
+  #unansweredHere = 0;
   readonly #callWriter: ByteWriter;
   readonly #answerWriter: ByteWriter;
   readonly #callReader: ByteReader;
@@ -59,7 +61,7 @@ export class ThreadCalls {
 
   /** Number of this thread's calls that wait for an answer. */
   get waiting(): number {
-    return this.#unanswered.size;
+    return this.#unanswered.size + this.#unansweredHere;
   }
 
   /**
@@ -70,7 +72,8 @@ export class ThreadCalls {
   ask(thread: number, header: CallHeader, write: (writer: ByteWriter) => void, answered: Answered): void {
     const sender = this.#senders[thread];
     assert(sender !== undefined, 'a call goes to a thread of this node');
-    if (sender !== null && sender.waitingBytes > WAITING_BYTES_MAX) return answered(null);
+    if (sender === null) return this.#askHere(header, write, answered);
+    if (sender.waitingBytes > WAITING_BYTES_MAX) return answered(null);
     const number = this.#nextNumber;
     this.#nextNumber = (number + 1) | 0;
     const writer = this.#callWriter.clear();
@@ -79,9 +82,22 @@ export class ThreadCalls {
     writeHeader(writer, header);
     write(writer);
     this.#unanswered = youngMap(this.#unanswered).set(number, answered);
-    if (sender === null) this.#execute(thread, readerOf(writer, this.#callReader));
-    else sender.send(writer.written(), isLarge(writer));
-    if (isLarge(writer)) writer.shrink(1024);
+    send(writer, sender);
+  }
+
+  #askHere(header: CallHeader, write: (writer: ByteWriter) => void, answered: Answered): void {
+    let isAnswered = false;
+    const answer = (writeAnswer?: (writer: ByteWriter) => void): void => {
+      assert(!isAnswered, 'a call is answered once');
+      isAnswered = true;
+      this.#unansweredHere--;
+      if (writeAnswer === undefined) answered(null);
+      else answered(writtenFor(this.#answerReader, this.#answerWriter, writeAnswer));
+    };
+    this.#unansweredHere++;
+    const { kind, apiVersion, slot, rowEpoch, forwarding, client } = header;
+    const body = writtenFor(this.#callReader, this.#callWriter, write);
+    this.#options.execute({ kind, apiVersion, slot, rowEpoch, forwarding, client, body, answer, fail: () => answer() });
   }
 
   /** Handles a piece of a message from another thread. It is at `[start, start + length)` of the ring. */
@@ -126,17 +142,13 @@ export class ThreadCalls {
   #answer(peer: number, number: number, write: ((writer: ByteWriter) => void) | null): void {
     const sender = this.#senders[peer]!;
     // If the calling thread does not empty its ring, answers must not fill the memory. The call fails instead.
-    const isKept = write !== null && (sender === null || sender.waitingBytes <= WAITING_BYTES_MAX);
+    const isKept = write !== null && sender.waitingBytes <= WAITING_BYTES_MAX;
     const writer = this.#answerWriter.clear();
     writer.int8(isKept ? ANSWER : FAILURE);
     writer.int32(number);
     if (isKept) write(writer);
-    if (sender === null) this.#takeAnswer(readerOf(writer, this.#answerReader));
-    else {
-      sender.send(writer.written(), isLarge(writer));
-      this.#options.wake();
-    }
-    if (isLarge(writer)) writer.shrink(1024);
+    send(writer, sender);
+    this.#options.wake();
   }
 }
 
@@ -157,9 +169,17 @@ export function askWith<Q extends Fields, R extends Fields>(
   );
 }
 
-/** Moves `reader` to what was written, without a new view. */
-function readerOf({ view, bytes, position }: ByteWriter, reader: ByteReader): ByteReader {
-  return reader.reset(view, bytes, 0, position);
+function send(writer: ByteWriter, sender: MessageSender): void {
+  sender.send(writer.written(), isLarge(writer));
+  if (isLarge(writer)) writer.shrink(1024);
+}
+
+/** Lets `write` write, and moves `reader` to the result without a new view. */
+function writtenFor(reader: ByteReader, writer: ByteWriter, write: (writer: ByteWriter) => void): ByteReader {
+  write(writer.clear());
+  reader.reset(writer.view, writer.bytes, 0, writer.position);
+  if (isLarge(writer)) writer.shrink(1024);
+  return reader;
 }
 
 /**

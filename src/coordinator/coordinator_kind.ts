@@ -1,7 +1,7 @@
 import type { Deadlines } from '../base/deadlines.ts';
 import type { ReceivedCall } from '../calls/call_header.ts';
 import type { CallKind, EncodedCall } from '../calls/call_kind.ts';
-import { executorOf, type Executor } from '../calls/executor.ts';
+import { answerOf, argumentsOf, type Executor } from '../calls/executor.ts';
 import type { ErrorCode } from '../protocol/errors.ts';
 import type { Decoded, Encodable, Fields, Message } from '../protocol/schema_language.ts';
 import type { CoordinatorWords, PartitionStalls } from './coordinator_stalls.ts';
@@ -77,17 +77,20 @@ export function coordinatorApi<State, Q extends Fields, R extends Fields>(
   kind: EncodedCall<Q, R>,
   api: DecodedApi<State, Q, R>,
 ): CoordinatorApi<State> {
-  type Respond = (body: Decoded<Message<Q>>, client: Client, answer: (response: Encodable<Message<R>>) => void) => void;
-  const run = (call: ReceivedCall, respond: Respond): void => {
-    const { apiVersion, client: from } = call;
-    const client = { apiVersion, clientId: from?.clientId ?? '', clientHost: from === null ? '' : `/${from.address}` };
-    executorOf(kind, (body, answer) => respond(body, client, answer)).execute(call);
-  };
   return {
     kind,
     waitsDecoded: api.waitsDecoded ?? false,
-    execute: (call, state) =>
-      run(call, (body, client, answer) => api.execute(body, client, state, answer, () => call.fail())),
-    reject: (call, errorCode) => run(call, (body, client, answer) => answer(api.rejection(body, errorCode, client))),
+    execute(call, state) {
+      const body = argumentsOf(kind, call);
+      if (body !== null) api.execute(body, clientOf(call), state, answerOf(kind, call), () => call.fail());
+    },
+    reject(call, errorCode) {
+      const body = argumentsOf(kind, call);
+      if (body !== null) answerOf(kind, call)(api.rejection(body, errorCode, clientOf(call)));
+    },
   };
+}
+
+function clientOf({ apiVersion, client }: ReceivedCall): Client {
+  return { apiVersion, clientId: client?.clientId ?? '', clientHost: client === null ? '' : `/${client.address}` };
 }

@@ -221,7 +221,7 @@ test('a refused call is answered with null, also on the same thread', () => {
 });
 
 test('the memory of a large answer on the same thread is released', () => {
-  let bytes = 1024 * 1024;
+  let bytes = 2 * 1024 * 1024;
   const threads = new Threads((call) => call.answer((writer) => writer.raw(new Uint8Array(bytes))));
   const held: number[] = [];
   for (const next of [10, 0]) {
