@@ -1,4 +1,5 @@
 import { assert } from '../base/assert.ts';
+import { empty } from '../base/empty.ts';
 import type { ProducerEntry } from './producer_entry.ts';
 
 interface BegunTransaction {
@@ -68,8 +69,8 @@ export class UndecidedTransactions {
     const ended = this.#ended;
     while (this.#endedFrom < ended.length && ended[this.#endedFrom + 1]! < offset) this.#endedFrom += 2;
     if (2 * this.#endedFrom <= ended.length) return;
-    ended.copyWithin(0, this.#endedFrom);
-    ended.length -= this.#endedFrom;
+    if (this.#endedFrom === ended.length) empty(ended);
+    else ended.splice(0, this.#endedFrom);
     this.#endedFrom = 0;
   }
 }

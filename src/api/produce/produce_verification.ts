@@ -1,4 +1,5 @@
 import type { ByteReader, ByteWriter } from '../../base/bytes.ts';
+import type { TopicPartitions } from '../../partition/transaction_verifier.ts';
 import { nodeCall } from '../../calls/call_header.ts';
 import { Call } from '../../calls/table.ts';
 import { producerIdAt } from '../../log/producer_id.ts';
@@ -171,10 +172,6 @@ export class ProduceVerification {
   #askCoordinator(): void {
     this.#undecided = this.#undecided.filter(({ guard }) => guard > 0);
     if (this.#undecided.length === 0 || this.#request.isAbandoned) return this.giveUp();
-    const byTopic = new Map<string, Set<number>>();
-    for (const { topic, partition } of this.#undecided) {
-      byTopic.set(topic, (byTopic.get(topic) ?? new Set<number>()).add(partition));
-    }
     const { kernels, arenaBytes, verifier } = this.#host;
     const { transactionalIdStart, transactionalIdEnd } = this.#walker;
     const verification = {
@@ -182,7 +179,7 @@ export class ProduceVerification {
       producerId: BigInt(this.#transaction!.producerId),
       producerEpoch: this.#transaction!.producerEpoch,
       addsPartitions: this.#addsPartitions,
-      topics: Array.from(byTopic, ([name, partitions]) => ({ name, partitions: [...partitions] })),
+      topics: byTopic(this.#undecided),
     };
     verifier.verify(verification, (errorOf) => this.#coordinatorAnswered(errorOf));
   }
@@ -217,6 +214,16 @@ export class ProduceVerification {
     }
     this.#ended?.();
   }
+}
+
+/** Lists each partition once. A request may repeat topics and partitions. */
+function byTopic(batches: readonly VerifiedBatch[]): TopicPartitions[] {
+  if (batches.length === 1) return [{ name: batches[0]!.topic, partitions: [batches[0]!.partition] }];
+  const topics = new Map<string, Set<number>>();
+  for (const { topic, partition } of batches) {
+    topics.set(topic, (topics.get(topic) ?? new Set<number>()).add(partition));
+  }
+  return Array.from(topics, ([name, partitions]) => ({ name, partitions: [...partitions] }));
 }
 
 /** Shared by all requests of a thread, because it is read at once. */

@@ -5,7 +5,8 @@ import type { TopicPartitions } from '../../partition/transaction_verifier.ts';
 export interface MarkerSender {
   /**
    * Repeats until each partition has committed the marker or is gone, and then calls `done`, never before `send` has
-   * returned. Asks `marker` anew for each attempt, because the coordinator's epoch can rise. Does not change `topics`.
+   * returned. Asks `marker` anew for each attempt, because the coordinator's epoch can rise. Does not change `topics`,
+   * which must list each partition once.
    */
   send(marker: () => Marker, topics: readonly TopicPartitions[], done: () => void): PendingMarkers;
 }

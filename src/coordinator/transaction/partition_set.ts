@@ -29,6 +29,9 @@ export class PartitionSet {
 
   /** Returns the union with `added`, which may be in any order and repeat topics and partitions. */
   with(added: readonly TopicPartitions[]): PartitionSet {
+    if (this.size === 0 && added.length === 1 && added[0]!.partitions.length === 1) {
+      return new PartitionSet([{ name: added[0]!.name, partitions: added[0]!.partitions }]);
+    }
     const missing = new Map<string, Set<number>>();
     for (const { name, partitions } of added) {
       for (const partition of partitions) {

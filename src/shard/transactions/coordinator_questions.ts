@@ -109,7 +109,7 @@ export class CoordinatorQuestions implements TransactionVerifier {
     if (this.#answers.length === 0) return 0;
     let taken = 0;
     let partitionCount = 0;
-    for (; partitionCount < PARTITIONS_A_TURN && taken < this.#answers.length; taken++) {
+    for (; partitionCount < PARTITIONS_A_TURN && taken < Math.min(this.#answers.length, ANSWERS_A_TURN); taken++) {
       const { topics } = this.#answers[taken]!.question.verification;
       for (const { partitions } of topics) partitionCount += partitions.length;
     }
@@ -166,10 +166,9 @@ export class CoordinatorQuestions implements TransactionVerifier {
       return this.#settle(question, UNAVAILABLE);
     }
     const header = nodeCall(Call.AddPartitionsToTxn, { apiVersion: 5, slot, rowEpoch: placement.rowEpoch });
-    askWith(this.#options, placement.owner, header, requestOf([question]), (response) => {
-      if (response === null) this.#settle(question, UNAVAILABLE);
-      else this.#take(new Map([[verification.transactionalId, question]]), response);
-    });
+    askWith(this.#options, placement.owner, header, { transactions: [transactionOf(question)] }, (response) =>
+      this.#settle(question, errorsOf(verification, response?.resultsByTransaction[0]?.topicResults ?? [])),
+    );
   }
 
   #enqueue(question: Question): void {
@@ -188,7 +187,7 @@ export class CoordinatorQuestions implements TransactionVerifier {
     if (slowSlot < 0) this.#batches = youngSet(this.#batches).add(batch);
     else this.#askedSlots.add(slowSlot);
     const lanes = slowSlot < 0 ? this.#lanes : this.#slowLanes;
-    lanes.send(broker, API, requestOf(questions.values()), nowMs, (outcome) => {
+    lanes.send(broker, API, { transactions: Array.from(questions.values(), transactionOf) }, nowMs, (outcome) => {
       const { ports, stalls, wake } = this.#options;
       this.#batches.delete(batch);
       this.#askedSlots.delete(slowSlot);
@@ -215,7 +214,7 @@ export class CoordinatorQuestions implements TransactionVerifier {
   ): void {
     for (const { transactionalId, topicResults } of errorCode === ErrorCode.NONE ? resultsByTransaction : []) {
       const question = questions.get(transactionalId);
-      if (question !== undefined) this.#settle(question, errorsOf(topicResults));
+      if (question !== undefined) this.#settle(question, errorsOf(question.verification, topicResults));
     }
     // This node is the one that lacks the permission, so its client must not be told that.
     const told = errorCode === ErrorCode.CLUSTER_AUTHORIZATION_FAILED ? ErrorCode.INVALID_TXN_STATE : errorCode;
@@ -263,16 +262,28 @@ function takeBatch(queue: Set<Question>, broker: number): Map<string, Question> 
   return questions;
 }
 
-function requestOf(questions: Iterable<Question>) {
-  const transactions = Array.from(questions, ({ verification }) => {
-    const { transactionalId, producerId, producerEpoch, addsPartitions, topics } = verification;
-    return { transactionalId, producerId, producerEpoch, verifyOnly: !addsPartitions, topics };
+function transactionOf({ verification }: Question) {
+  const { transactionalId, producerId, producerEpoch, addsPartitions, topics } = verification;
+  return { transactionalId, producerId, producerEpoch, verifyOnly: !addsPartitions, topics };
+}
+
+type TopicResults = AddPartitionsToTxnResponse['resultsByTopicV3AndBelow'];
+
+/** Whether the results list the partitions in the order of the question, each without an error. Nearly all do. */
+function confirmsAll({ topics }: Verification, results: TopicResults): boolean {
+  return topics.every(({ name, partitions }, index) => {
+    if (results[index]?.name !== name) return false;
+    const { resultsByPartition } = results[index];
+    return partitions.every((partition, at) => {
+      const result = resultsByPartition[at];
+      return result?.partitionIndex === partition && result.partitionErrorCode === ErrorCode.NONE;
+    });
   });
-  return { transactions };
 }
 
 /** A partition that the response leaves out is not verified. */
-function errorsOf(results: AddPartitionsToTxnResponse['resultsByTopicV3AndBelow']): ErrorOf {
+function errorsOf(verification: Verification, results: TopicResults): ErrorOf {
+  if (confirmsAll(verification, results)) return VERIFIED;
   const byTopic = new Map<string, Map<number, ErrorCode>>();
   for (const { name, resultsByPartition } of results) {
     const errors = byTopic.get(name) ?? new Map<number, ErrorCode>();
@@ -286,6 +297,7 @@ function keyOf(broker: number): string {
   return `verification by ${broker}`;
 }
 
+const VERIFIED: ErrorOf = () => ErrorCode.NONE;
 const UNAVAILABLE: ErrorOf = () => ErrorCode.COORDINATOR_NOT_AVAILABLE;
 const API = { request: addPartitionsToTxnRequest, response: addPartitionsToTxnResponse, minVersion: 4 };
 /** The client's connection is paused meanwhile, and its request times out after 30 s. */
@@ -296,6 +308,8 @@ const CLIENT_LIMITS = { requestTimeoutMs: 10_000, retryBackoffMs: 20 };
 const LATE_MS = 500;
 /** Each answer lets a request append to its partitions. A commit that arrives meanwhile waits for the end of the turn. */
 const PARTITIONS_A_TURN = 384;
+/** Small transactions cost time too, so their number is limited as well. */
+const ANSWERS_A_TURN = 10;
 const QUIET_MS = 30_000;
 const BATCH_BYTES = 64 * 1024;
 

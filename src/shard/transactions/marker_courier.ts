@@ -102,11 +102,16 @@ export class MarkerCourier implements MarkerSender {
     return nextMs;
   }
 
-  /** Handles the responses, completes transactions, and sends what has gathered since the last turn. */
-  tick(nowMs: number): void {
+  /** Handles the responses, and completes the transactions that have all their markers. */
+  takeAnswers(nowMs: number): void {
     if (this.#outcomes.length > 0) {
       for (const { attempt, outcome } of this.#outcomes.splice(0)) this.#take(attempt, outcome, nowMs);
     }
+    this.#completeAll();
+  }
+
+  /** Sends what has gathered since the last turn. */
+  tick(nowMs: number): void {
     for (let endMs = this.#backoffEnds.takeDue(nowMs); endMs >= 0; endMs = this.#backoffEnds.takeDue(nowMs)) {
       const ended = this.#backingOff.get(endMs)!;
       while (ended.first !== null) ended.first.moveTo(this.#due);
@@ -114,11 +119,16 @@ export class MarkerCourier implements MarkerSender {
     }
     if (this.#due.size > 0) this.#routeDue(nowMs);
     for (const track of this.#tracks) this.#sendQueued(track, nowMs);
+    this.#completeAll();
+    if (nowMs >= this.#reviewMs) this.#review(nowMs);
+  }
+
+  #completeAll(): void {
+    if (this.#complete.size === 0) return;
     for (const transaction of this.#complete) {
       this.#complete.delete(transaction);
       transaction.done();
     }
-    if (nowMs >= this.#reviewMs) this.#review(nowMs);
   }
 
   /** Chooses the destination anew for the markers whose partition has changed. */
@@ -215,7 +225,7 @@ export class MarkerCourier implements MarkerSender {
     );
   }
 
-  /** An answer can come while a log is being written, when no coordinator may append to it. So it waits for `tick`. */
+  /** An answer can come while a log is being written, when no coordinator may append to it. So it waits for the next turn. */
   #ended(attempt: Attempt, outcome: WriteTxnMarkersResponse | Obstacle): void {
     this.#outcomes.push({ attempt, outcome });
     this.#options.wake();
@@ -261,8 +271,7 @@ export class MarkerCourier implements MarkerSender {
 
   #finish(delivery: Delivery): void {
     const { transaction } = delivery;
-    delivery.moveTo(null);
-    transaction.remove(delivery);
+    transaction.finish(delivery);
     if (transaction.isComplete && this.#transactions.delete(transaction)) {
       this.#complete = youngSet(this.#complete).add(transaction);
     }

@@ -1,4 +1,6 @@
 import { LinkedList } from '../../base/linked_list.ts';
+import { toProducerId, type ProducerId } from '../../log/producer_id.ts';
+import { ProducerMap } from '../../log/producer_map.ts';
 import type { Marker } from '../../log/transaction_marker.ts';
 import type { TopicPartitions } from '../../partition/transaction_verifier.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
@@ -10,40 +12,38 @@ export class EndingTransaction {
   readonly marker: () => Marker;
   readonly done: () => void;
   readonly sinceMs: number;
-  /** The markers that are not committed yet, by topic and partition. */
-  readonly #deliveries = new Map<string, Map<number, Delivery>>();
+  /** One for each partition, topic by topic. */
+  readonly #deliveries: Delivery[] = [];
+  #missing: number;
 
   constructor(marker: () => Marker, topics: readonly TopicPartitions[], done: () => void, sinceMs: number) {
     this.marker = marker;
     this.done = done;
     this.sinceMs = sinceMs;
     for (const { name, partitions } of topics) {
-      const ofTopic = this.#deliveries.get(name) ?? new Map<number, Delivery>();
-      for (const partition of partitions) ofTopic.set(partition, new Delivery(this, name, partition));
-      if (ofTopic.size > 0) this.#deliveries.set(name, ofTopic);
+      for (const partition of partitions) this.#deliveries.push(new Delivery(this, name, partition));
     }
+    this.#missing = this.#deliveries.length;
   }
 
   get isComplete(): boolean {
-    return this.#deliveries.size === 0;
+    return this.#missing === 0;
   }
 
+  /** Visits the markers that are not committed yet. */
   forEach(visit: (delivery: Delivery) => void): void {
-    for (const ofTopic of this.#deliveries.values()) for (const delivery of ofTopic.values()) visit(delivery);
+    for (const delivery of this.#deliveries) if (!delivery.isDone) visit(delivery);
   }
 
-  find(topic: string, partition: number): Delivery | undefined {
-    return this.#deliveries.get(topic)?.get(partition);
-  }
-
-  remove({ topic, partition }: Delivery): void {
-    const ofTopic = this.#deliveries.get(topic)!;
-    ofTopic.delete(partition);
-    if (ofTopic.size === 0) this.#deliveries.delete(topic);
+  finish(delivery: Delivery): void {
+    delivery.moveTo(null);
+    delivery.isDone = true;
+    this.#missing--;
   }
 
   remaining(): TopicPartitions[] {
-    return Array.from(this.#deliveries, ([name, ofTopic]) => ({ name, partitions: [...ofTopic.keys()] }));
+    const missing = this.#deliveries.filter(({ isDone }) => !isDone);
+    return topicsOf(missing).map(({ name, partitionIndexes }) => ({ name, partitions: partitionIndexes }));
   }
 }
 
@@ -67,6 +67,7 @@ export class Delivery {
   /** The last backoff between two attempts. */
   backoffMs = 0;
   obstacle: Obstacle | null = null;
+  isDone = false;
 
   constructor(transaction: EndingTransaction, topic: string, partition: number) {
     this.transaction = transaction;
@@ -82,6 +83,33 @@ export class Delivery {
   }
 }
 
+/** The markers of one transaction in a request. */
+class Part {
+  readonly producerId: ProducerId;
+  readonly marker: Marker;
+  readonly deliveries: Delivery[];
+  /** By partition and topic. Null until a response lists them in another order, as those of Apache Kafka do. */
+  #byName: Map<string, Delivery> | null = null;
+
+  constructor(first: Delivery) {
+    this.marker = first.transaction.marker();
+    this.producerId = toProducerId(this.marker.producerId);
+    this.deliveries = [first];
+  }
+
+  get transaction(): EndingTransaction {
+    return this.deliveries[0]!.transaction;
+  }
+
+  /** @param index the place of the partition in the response */
+  find(topic: string, partition: number, index: number): Delivery | undefined {
+    const expected = this.deliveries[index];
+    if (expected?.partition === partition && expected.topic === topic) return expected;
+    this.#byName ??= new Map(this.deliveries.map((delivery) => [`${delivery.partition} ${delivery.topic}`, delivery]));
+    return this.#byName.get(`${partition} ${topic}`);
+  }
+}
+
 /** One WriteTxnMarkers request or call. */
 export class Attempt {
   readonly request: WriteTxnMarkersRequest;
@@ -92,47 +120,49 @@ export class Attempt {
   readonly deliveries = new LinkedList<Delivery>();
   /** Closes its connection. Null for a call. */
   abandon: (() => void) | null = null;
-  readonly #byProducer = new Map<bigint, EndingTransaction>();
+  readonly #parts = new ProducerMap<Part>();
 
   /** Takes markers from the front of `queue`. A response names only the producer, so each has one transaction in it. */
   constructor(queue: LinkedList<Delivery>, track: number, sentMs: number) {
     this.track = track;
     this.sentMs = sentMs;
-    const parts = new Map<EndingTransaction, { marker: Marker; topics: Map<string, number[]> }>();
+    let part: Part | undefined;
     while (queue.first !== null && this.deliveries.size < MARKERS_MAX) {
       const delivery = queue.first;
-      const { transaction, topic, partition } = delivery;
-      let part = parts.get(transaction);
-      if (part === undefined) {
-        const marker = transaction.marker();
-        if (this.#byProducer.has(marker.producerId)) break;
-        this.#byProducer.set(marker.producerId, transaction);
-        parts.set(transaction, (part = { marker, topics: new Map() }));
-      }
-      const partitions = part.topics.get(topic);
-      if (partitions === undefined) part.topics.set(topic, [partition]);
-      else partitions.push(partition);
+      if (part?.transaction === delivery.transaction) part.deliveries.push(delivery);
+      else if ((part = this.#partWith(delivery)) === undefined) break;
       delivery.moveTo(this.deliveries);
       delivery.attempt = this;
     }
-    const markers = Array.from(parts.values(), ({ marker, topics }) => ({
+    const markers = [...this.#parts.values()].map(({ marker, deliveries }) => ({
       producerId: marker.producerId,
       producerEpoch: marker.producerEpoch,
       transactionResult: marker.isCommit,
-      topics: Array.from(topics, ([name, partitionIndexes]) => ({ name, partitionIndexes })),
+      topics: topicsOf(deliveries),
       coordinatorEpoch: marker.coordinatorEpoch,
       transactionVersion: marker.transactionVersion,
     }));
     this.request = { markers };
   }
 
+  /** Adds a marker to the part of its producer, unless that has another transaction. */
+  #partWith(delivery: Delivery): Part | undefined {
+    const created = new Part(delivery);
+    const part = this.#parts.get(created.producerId);
+    if (part === undefined) this.#parts.add(created);
+    else if (part.transaction === delivery.transaction) part.deliveries.push(delivery);
+    else return undefined;
+    return part ?? created;
+  }
+
   /** Passes on the result of each marker that still counts. `take` must move it elsewhere. */
   read(response: WriteTxnMarkersResponse, take: (delivery: Delivery, errorCode: number) => void): void {
     for (const { producerId, topics } of response.markers) {
-      const transaction = this.#byProducer.get(producerId);
+      const part = this.#parts.get(toProducerId(producerId));
+      let index = 0;
       for (const { name, partitions } of topics) {
         for (const { partitionIndex, errorCode } of partitions) {
-          const delivery = transaction?.find(name, partitionIndex);
+          const delivery = part?.find(name, partitionIndex, index++);
           if (delivery?.attempt === this) take(delivery, errorCode);
         }
       }
@@ -140,6 +170,17 @@ export class Attempt {
     // The response has left these out.
     while (this.deliveries.first !== null) take(this.deliveries.first, ErrorCode.UNKNOWN_SERVER_ERROR);
   }
+}
+
+/** Groups neighbours with the same topic. A topic can come twice after retries, which all brokers accept. */
+function topicsOf(deliveries: readonly Delivery[]): { name: string; partitionIndexes: number[] }[] {
+  const topics: { name: string; partitionIndexes: number[] }[] = [];
+  for (const { topic, partition } of deliveries) {
+    const last = topics.at(-1);
+    if (last?.name === topic) last.partitionIndexes.push(partition);
+    else topics.push({ name: topic, partitionIndexes: [partition] });
+  }
+  return topics;
 }
 
 /** The owner appends the markers of one call in one turn. More would share more writes, but hold up commits. */

@@ -12,7 +12,7 @@ export interface TransactionLinks {
   readonly markers: MarkerSender;
   readonly verifier: TransactionVerifier;
   executors(): Executor[];
-  /** Passes on the results of verifications. Called in each turn, before requests begin or proceed. */
+  /** Passes on the results of markers and verifications. Called in each turn, before requests begin or proceed. */
   takeAnswers(nowMs: number): void;
   /** Sends what has gathered. Called in each turn, before the coordinators append their records. */
   tick(nowMs: number): void;
@@ -50,8 +50,9 @@ export function buildTransactionLinks(options: LinkOptions, writeMarker: WriteMa
       const appends = verified + writes.written;
       isShortTurn = appends - appendsBefore >= LONG_TURN_APPENDS;
       appendsBefore = appends;
-      if (isShortTurn) options.wake();
-      else verified += questions?.takeAnswers(nowMs) ?? 0;
+      if (isShortTurn) return options.wake();
+      if (!isClosed) courier?.takeAnswers(nowMs);
+      verified += questions?.takeAnswers(nowMs) ?? 0;
     },
     tick(nowMs) {
       writes.tick(nowMs);

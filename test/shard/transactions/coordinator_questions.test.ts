@@ -72,6 +72,16 @@ test('a turn passes on the answers for a few hundred partitions, in order, and t
   assert.equal(answered.join(''), 'abcdefgh');
 });
 
+test('a turn passes on the answers for ten small transactions', () => {
+  const { shard } = remote();
+  const results = Array.from('abcdefghijkl', (id) => verify(shard, id));
+  shard.links.answerWaiting();
+  shard.links.takeAnswers(0);
+  assert.equal(results.flat().length, 10);
+  shard.pass(1);
+  assert.equal(results.flat().length, 12);
+});
+
 test('the questions of a turn share a request, with each transactional id once', () => {
   const { shard, questions } = remote();
   const results = [verify(shard, 'a'), verify(shard, 'a'), verify(shard, 'b', true)];

@@ -39,7 +39,7 @@ test('the markers of a turn take one request for each destination, and nothing i
   shard.pass(10);
   assert.equal(two.node.sockets.length, 0);
   assert.equal(shard.links.nextMs(), Infinity);
-  const [first, second, empty] = [end(shard, 7, [0, 1, 2, 3, 1]), end(shard, 8, [2]), end(shard, 9, [])];
+  const [first, second, empty] = [end(shard, 7, [0, 1, 2, 3]), end(shard, 8, [2]), end(shard, 9, [])];
   shard.pass(50);
   assert.deepEqual([contents(two.markers), contents(three.markers)], [['7:1,2 8:2'], ['7:3']]);
   assert.deepEqual(
@@ -73,6 +73,21 @@ test('only what has failed or was left out is repeated, with the present epoch a
   assert.equal(markers[1]!.body.markers[0]!.coordinatorEpoch, 2);
   assert.notEqual(markers[1]!.socket, markers[0]!.socket);
   assert.equal(ending.done, 0);
+});
+
+test('a response may list the partitions in another order', () => {
+  const shard = new LinkedShard();
+  const two = shard.broker(2);
+  shard.topic('t', [2, 2, 2]);
+  const { pending } = end(shard, 7, [0, 1, 2]);
+  shard.pass(50);
+  const partitions = [2, 0, 1].map((partitionIndex) => ({
+    partitionIndex,
+    errorCode: partitionIndex === 2 ? ErrorCode.NOT_ENOUGH_REPLICAS : ErrorCode.NONE,
+  }));
+  two.markers[0]!.respond({ markers: [{ producerId: 7n, topics: [{ name: 't', partitions }] }] });
+  shard.pass(50);
+  assert.deepEqual(pending.remaining(), [{ name: 't', partitions: [2] }]);
 });
 
 test('a marker in flight is sent again only to another leader, and then at once', () => {
