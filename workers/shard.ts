@@ -16,6 +16,7 @@ import { enterShardThread, fastPathsOfShard, logLinesOfShard } from '../src/plat
 import { diskOptions, systemCallCounter, type ShardProgramBoot } from '../src/machine.ts';
 import { patterns } from '../src/platform/patterns.ts';
 import { Shard } from '../src/shard/shard.ts';
+import { counter, CounterSums } from '../src/shared-memory/counters.ts';
 
 const { thread, state } = fastPathsOfShard();
 const name = `shard ${thread}`;
@@ -55,4 +56,5 @@ new Shard(
   },
   shard,
 );
-giveBackAfterStart('shard');
+const counters = new CounterSums(shard.shared.counters);
+giveBackAfterStart('shard', () => counters.of(thread, counter.requests));

@@ -14,6 +14,11 @@ const IDLE_SHARE = { first: 0.25, later: 0.03 } as const;
 const COLLECTED_BYTES_MIN = { control: 12 * 1024 * 1024, shard: 20 * 1024 * 1024 } as const;
 /** The next collection needs a heap that has grown by this factor since the last one. */
 const GROWTH = 1.5;
+/**
+ * A thread that has served this many requests has compiled its hot path, and keeps its garbage. After a collection, a burst
+ * of transactions took up to half as much CPU time again.
+ */
+const REQUESTS_MAX = 50_000;
 
 /**
  * Collects the garbage that the start has left in the heap of this thread, if the thread is idle after a second. Checks
@@ -22,8 +27,10 @@ const GROWTH = 1.5;
  * V8 keeps the young generation at the size that a burst of work needed. It also keeps dead objects of the old
  * generation until the thread allocates much more. After a start with thousands of partitions these are most of the
  * heap, and an idle node would keep them forever.
+ *
+ * @param requests returns the number of requests that the thread has served
  */
-export function giveBackAfterStart(thread: keyof typeof COLLECTED_BYTES_MIN): void {
+export function giveBackAfterStart(thread: keyof typeof COLLECTED_BYTES_MIN, requests = (): number => 0): void {
   const { performance } = globalThis;
   let last = performance.eventLoopUtilization();
   let checksLeft = CHECKS;
@@ -31,6 +38,7 @@ export function giveBackAfterStart(thread: keyof typeof COLLECTED_BYTES_MIN): vo
   let collectedBytesMin = 0;
   let idleShare: number = IDLE_SHARE.first;
   const timer = setInterval(() => {
+    if (requests() > REQUESTS_MAX) return clearInterval(timer);
     if (--checksLeft === 0) clearInterval(timer);
     const { utilization } = performance.eventLoopUtilization(last);
     last = performance.eventLoopUtilization();

@@ -49,3 +49,15 @@ test('leaves a large heap alone while the thread serves a light load, and collec
   };
   assert.deepEqual([1, 0.2, 0.1, 0.01].map(countAfterSecondAt), [0, 0, 0, 1]);
 });
+
+test('keeps the compiled code of a thread that has served many requests', (context) => {
+  context.mock.timers.enable({ apis: ['setInterval'] });
+  context.mock.method(performance, 'eventLoopUtilization', () => ({ idle: 0, active: 0, utilization: 0 }));
+  const collections = context.mock.method(Session.prototype, 'connect', () => assert.fail('no inspector')).mock;
+  giveBackAfterStart('shard', () => 100_000);
+  context.mock.timers.tick(1000);
+  assert.equal(collections.callCount(), 0);
+  giveBackAfterStart('shard', () => 100);
+  context.mock.timers.tick(1000);
+  assert.equal(collections.callCount(), 1);
+});
