@@ -1,3 +1,4 @@
+import { LONG_NAME_BYTES } from './long_names.ts';
 import { CURRENT_MAGIC, isTransactional, magicOf, RECORDS_AT } from './record_batch.ts';
 import { TopicCursor } from './topic_cursor.ts';
 
@@ -26,6 +27,8 @@ export class ProduceRequestWalker extends TopicCursor {
   partitionCountTotal = 0;
   /** Number of topics that have at least one partition. */
   filledTopicCount = 0;
+  /** Number of topics whose names exceed `LONG_NAME_BYTES`. */
+  longNameCount = 0;
   /** True if the first batch of any partition is transactional. */
   hasTransactionalRecords = false;
 
@@ -52,9 +55,11 @@ export class ProduceRequestWalker extends TopicCursor {
     this.rewind();
     this.partitionCountTotal = 0;
     this.filledTopicCount = 0;
+    this.longNameCount = 0;
     this.hasTransactionalRecords = false;
     while (this.nextTopic()) {
       if (this.partitionCount > 0) this.filledTopicCount++;
+      if (this.topicNameEnd - this.topicNameStart > LONG_NAME_BYTES) this.longNameCount++;
       this.partitionCountTotal += this.partitionCount;
       while (this.nextPartition()) if (this.#isTransactional()) this.hasTransactionalRecords = true;
     }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { produceRequest } from '../../src/protocol/schema/00_produce.ts';
 import { fetchRequest } from '../../src/protocol/schema/01_fetch.ts';
 import { metadataRequest } from '../../src/protocol/schema/03_metadata.ts';
 import { offsetCommitRequest } from '../../src/protocol/schema/08_offset_commit.ts';
@@ -41,6 +42,16 @@ test('a fetch counts the names of its topics, also of the forgotten ones', () =>
       forgottenTopicsData: topics(forgotten),
     });
   assert.deepEqual([isRefused(fetch(2)), isRefused(fetch(3))], [false, true]);
+});
+
+test('a Produce request counts the names of its topics', () => {
+  const produce = (count: number): Uint8Array =>
+    frameOf(produceRequest, 9, 1, {
+      acks: 1,
+      timeoutMs: 0,
+      topicData: names(count).map((name) => ({ name, partitionData: [] })),
+    });
+  assert.deepEqual([isRefused(produce(32)), isRefused(produce(33))], [false, true]);
 });
 
 test('config values and offset metadata do not count as names', () => {

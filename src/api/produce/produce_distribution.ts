@@ -4,6 +4,7 @@ import type { TopicImage } from '../../metadata/topic_image.ts';
 import { FROM_CLIENT, FROM_EARLY_CLIENT } from '../../partition/append_origin.ts';
 import { BatchUnpacking, needsUnpacking, type UnpackingRequest } from '../../partition/batch_unpacking.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
+import { LONG_NAMES_MAX, TOO_MANY_LONG_NAMES } from '../../protocol/long_names.ts';
 import { patchProducePartition, ProduceResponseTemplate } from '../../protocol/produce_response.ts';
 import { ProduceRequestWalker } from '../../protocol/produce_walker.ts';
 import {
@@ -95,6 +96,10 @@ export class ProduceDistribution implements UnpackingRequest, PausedRequest {
     const { apiVersion, bodyStart, bodyEnd } = request;
     if (!walker.reset(host.arenaView, host.arenaBytes, bodyStart, bodyEnd, apiVersion)) {
       host.closeConnection(request, 'a malformed Produce request');
+      return true;
+    }
+    if (walker.longNameCount > LONG_NAMES_MAX) {
+      host.closeConnection(request, `a Produce request: ${TOO_MANY_LONG_NAMES}`);
       return true;
     }
     request.acks = walker.acks;
