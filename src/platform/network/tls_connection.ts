@@ -177,7 +177,7 @@ export class TlsConnection implements Socket {
     if (this.#isDestroyed) return void stream.destroy();
     const events = this.#events!;
     this.#stream = stream;
-    this.#writing = new TlsWriting(stream, () => events.written());
+    this.#writing = new TlsWriting(stream, () => this.#events?.written());
     this.#reading = new TlsReading(stream, events, this.#destination!, this.#tools.count);
     this.#destination = null;
     if (this.#isPaused) this.#reading.pause();
@@ -203,7 +203,12 @@ export class TlsConnection implements Socket {
 
   #closed(): void {
     clearTimeout(this.#deadline);
-    const tell = (): void => this.#events!.closed(this.#failure?.code ?? '', this.#failure?.reason);
+    const tell = (): void => {
+      this.#events!.closed(this.#failure?.code ?? '', this.#failure?.reason);
+      // Only a full garbage collection frees a TLS socket. Whatever it refers to would make such pauses more frequent.
+      this.#events = null;
+      this.#reading?.close();
+    };
     if (this.#reading === null) tell();
     else this.#reading.afterHeldBytes(tell);
   }

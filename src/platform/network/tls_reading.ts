@@ -12,7 +12,8 @@ import { decryptInPlace } from './in_place_reading.ts';
  */
 export class TlsReading {
   readonly #stream: TLSSocket;
-  readonly #events: SocketEvents;
+  /** Null after `close`. */
+  #events: SocketEvents | null;
   readonly #count: CountSystemCall;
   #destination: Uint8Array;
   readonly #held: Uint8Array[] = [];
@@ -39,7 +40,7 @@ export class TlsReading {
       );
     }
     stream.on('data', (bytes: Uint8Array) => this.#hold(bytes));
-    stream.on('end', () => this.afterHeldBytes(() => this.#isStopped || this.#events.ended()));
+    stream.on('end', () => this.afterHeldBytes(() => this.#isStopped || this.#events!.ended()));
     if (this.#isPaused) stream.pause();
   }
 
@@ -62,6 +63,12 @@ export class TlsReading {
     this.#isStopped = true;
     this.#held.length = 0;
     if (this.#afterwards.length > 0) setImmediate(() => this.#deliver());
+  }
+
+  /** Forgets the receiver, which has got its last event. */
+  close(): void {
+    this.stop();
+    this.#events = null;
   }
 
   afterHeldBytes(callback: () => void): void {
@@ -90,8 +97,8 @@ export class TlsReading {
 
   #received(length: number): void {
     this.#count('socketRead');
-    this.#events.received(length);
-    if (!this.#isStopped) this.#destination = this.#events.destination();
+    this.#events!.received(length);
+    if (!this.#isStopped) this.#destination = this.#events!.destination();
   }
 }
 
