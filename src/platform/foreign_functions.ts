@@ -9,6 +9,11 @@ import { loadQuietly } from './late_modules.ts';
 export interface ForeignFunctions {
   /** Sends bytes of a file to a socket. Returns how many the kernel has taken; 0 or less if none. */
   sendFile(socket: number, file: number, position: number, bytes: number): number;
+  /**
+   * Returns up to 8 KiB of what a socket has received, and leaves it there. The view is valid until the next call. It is
+   * empty if the peer has closed the connection, and null if nothing has arrived or the call has failed.
+   */
+  peek(socket: number): Uint8Array | null;
   /** Returns another descriptor for the same socket, or −1. The connection stays open until both are closed. */
   duplicate(socket: number): number;
   /**
@@ -42,6 +47,7 @@ export function proveForeignFunctions(fastPaths: FastPaths): ForeignFunctions | 
     const ffi = loadQuietly('node:ffi') as typeof import('node:ffi');
     const { lib, functions } = ffi.dlopen(null, {
       sendfile: { arguments: ['int32', 'int32', 'pointer', 'uint64'], return: 'int64' },
+      recv: { arguments: ['int32', 'pointer', 'uint64', 'int32'], return: 'int64' },
       fcntl: { arguments: ['int32', 'int32', 'int32'], return: 'int32' },
       fallocate: { arguments: ['int32', 'int32', 'int64', 'int64'], return: 'int32' },
       memfd_create: { arguments: ['string', 'uint32'], return: 'int32' },
@@ -51,10 +57,16 @@ export function proveForeignFunctions(fastPaths: FastPaths): ForeignFunctions | 
     const memory = new ArrayBuffer(BigInt64Array.BYTES_PER_ELEMENT);
     const offset = new BigInt64Array(memory);
     const offsetPointer = ffi.getRawPointer(memory);
+    const peeked = new ArrayBuffer(PEEKED_BYTES_MAX);
+    const peekedPointer = ffi.getRawPointer(peeked);
     const foreign: ForeignFunctions = {
       sendFile: (socket, file, position, bytes) => {
         offset[0] = BigInt(position);
         return Number(functions.sendfile(socket, file, offsetPointer, BigInt(bytes)));
+      },
+      peek: (socket) => {
+        const bytes = Number(functions.recv(socket, peekedPointer, BigInt(PEEKED_BYTES_MAX), MSG_PEEK | MSG_DONTWAIT));
+        return bytes < 0 ? null : new Uint8Array(peeked, 0, bytes);
       },
       duplicate: (socket) => functions.fcntl(socket, F_DUPFD_CLOEXEC, 0),
       reserve: (file, position, bytes) =>
@@ -93,6 +105,7 @@ function tryEach(foreign: ForeignFunctions, newFile: () => number, close: (file:
     check(foreign.sendFile(copy, source, 2, 3) === 3, 'sendfile returns a wrong length');
     const sent = Buffer.alloc(6);
     check(sent.toString('latin1', 0, readSync(target, sent, 0, 6, 0)) === 'cde', 'sendfile sends wrong bytes');
+    check(foreign.peek(source) === null, 'recv takes a file for a socket');
     // Some kernels reserve nothing for such a file. That is harmless, but a file that grows is not.
     const isReserved = foreign.reserve(target, 0, RESERVED_BYTES);
     const { size, blocks } = fstatSync(target);
@@ -107,5 +120,8 @@ function tryEach(foreign: ForeignFunctions, newFile: () => number, close: (file:
 const IS_64_BIT = new Set(['x64', 'arm64', 'riscv64', 'loong64', 'ppc64', 's390x']);
 const F_DUPFD_CLOEXEC = 1030;
 const FALLOC_FL_KEEP_SIZE = 1;
+const MSG_PEEK = 0x2;
+const MSG_DONTWAIT = 0x40;
+const PEEKED_BYTES_MAX = 8 * 1024;
 const MFD_CLOEXEC = 1;
 const RESERVED_BYTES = 16 * 1024;

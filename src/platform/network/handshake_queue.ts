@@ -1,5 +1,8 @@
 import type net from 'node:net';
 
+import type { ForeignFunctions } from '../foreign_functions.ts';
+import { awaitFirstRecord } from './first_record.ts';
+
 /**
  * Begins only a few TLS handshakes in each round of the event loop. The answer to a ClientHello takes about a millisecond,
  * so a crowd of new clients would otherwise hold up all others. It also limits the unfinished handshakes, and so their
@@ -9,7 +12,12 @@ export class HandshakeQueue {
   readonly #waiting = new Map<net.Socket, () => void>();
   /** In the order of their arrival, each with the function that ends it. */
   readonly #unfinished = new Map<net.Socket, (reason: string) => void>();
+  readonly #foreign: ForeignFunctions | null;
   #begunInRound = 0;
+
+  constructor(foreign: ForeignFunctions | null) {
+    this.#foreign = foreign;
+  }
 
   /**
    * Waits for the first record of an accepted socket, and then for its turn. So a silent client has no state in OpenSSL,
@@ -18,27 +26,18 @@ export class HandshakeQueue {
    * @param refuse must destroy the socket
    */
   add(raw: net.Socket, begin: () => void, refuse: (reason: string) => void): void {
-    let bytes: Buffer = Buffer.alloc(0);
-    const read = (): void => {
-      for (let more: Buffer | null; (more = raw.read() as Buffer | null) !== null;) {
-        bytes = Buffer.concat([bytes, more]);
-      }
-      if (bytes.length > 0 && bytes[0] !== HANDSHAKE_RECORD) {
-        return refuse('the client does not use TLS; its security.protocol must be SSL or SASL_SSL');
-      }
-      if (bytes.length < HEADER_BYTES || bytes.length < HEADER_BYTES + bytes.readUInt16BE(3)) return;
-      raw.off('readable', read);
-      raw.unshift(bytes);
-      this.#waiting.set(raw, begin);
-      this.#beginSome();
-    };
-    raw.on('readable', read);
     raw.once('close', () => this.remove(raw));
     this.#unfinished.set(raw, refuse);
-    if (this.#unfinished.size <= UNFINISHED_MAX) return;
-    const [oldest, refuseOldest] = this.#unfinished.entries().next().value!;
-    this.remove(oldest);
-    refuseOldest('too many connections have not finished their handshakes');
+    if (this.#unfinished.size > UNFINISHED_MAX) {
+      const [oldest, refuseOldest] = this.#unfinished.entries().next().value!;
+      this.remove(oldest);
+      refuseOldest('too many connections have not finished their handshakes');
+    }
+    awaitFirstRecord(raw, this.#foreign, (isTls) => {
+      if (!isTls) return refuse('the client does not use TLS; its security.protocol must be SSL or SASL_SSL');
+      this.#waiting.set(raw, begin);
+      this.#beginSome();
+    });
   }
 
   /** Forgets a socket whose handshake is over. */
@@ -65,6 +64,3 @@ export class HandshakeQueue {
 const HANDSHAKES_A_ROUND = 2;
 /** A thread gets through this many in a few seconds, so a crowd of real clients loses little. */
 const UNFINISHED_MAX = 2048;
-/** A record begins with its type, two bytes for the version, and two for its length. */
-const HANDSHAKE_RECORD = 0x16;
-const HEADER_BYTES = 5;

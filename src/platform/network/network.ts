@@ -47,7 +47,7 @@ export function createNetwork(options: NetworkOptions = {}): Network {
   const lookup = options.keepsAddressOrder === true ? undefined : lookupForConnection;
   const tools: ConnectionTools = { readsInPlace, hasDescriptors, foreign, count, lookup };
   const contexts = new TlsContexts(options.log ?? null);
-  const handshakes = new HandshakeQueue();
+  const handshakes = new HandshakeQueue(foreign);
   return {
     sharesPorts,
     descriptorsMax: descriptorLimit(),

@@ -269,7 +269,7 @@ test('a handshake has ten seconds', async (t) => {
 });
 
 test('two handshakes begin in a round, and only when their first record is complete', async () => {
-  const queue = new HandshakeQueue();
+  const queue = new HandshakeQueue(null);
   const begun: number[] = [];
   for (const [index, record] of ['160301000201', '160301000101', '160301000101', '160301000101'].entries()) {
     const raw = new net.Socket();
@@ -283,7 +283,7 @@ test('two handshakes begin in a round, and only when their first record is compl
 });
 
 test('when too many handshakes are unfinished, the oldest is refused', () => {
-  const queue = new HandshakeQueue();
+  const queue = new HandshakeQueue(null);
   const refused: number[] = [];
   for (let index = 0; index < 2051; index++) {
     const raw = new net.Socket();
