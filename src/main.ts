@@ -11,6 +11,7 @@ import { availableResources } from './platform/cores.ts';
 import { prepareExit } from './platform/exit.ts';
 import { FastPaths } from './platform/fast_paths.ts';
 import { logToTerminal, terminalOfErrors } from './platform/log.ts';
+import { limitMarkingThreads } from './platform/marking_threads.ts';
 import { programVersion } from './platform/program_files.ts';
 import { giveBackAfterStart } from './platform/spare_heap.ts';
 import { allocatorTrimmer, trimAllocatorWhenGrown } from './platform/allocator_trimming.ts';
@@ -105,6 +106,8 @@ async function start(options: StartOptions): Promise<void> {
       exitNow(0);
     },
   };
+  const hasTls = config.listeners.some(({ tls }) => tls !== null);
+  if (hasTls && config.hasFastPaths) limitMarkingThreads(availableResources().cores);
   const started = await startNode(config, log, events, { isForced: options.isForced === true });
   if (typeof started === 'string') return fail(started, 1);
   node = started;
