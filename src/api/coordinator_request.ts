@@ -1,4 +1,5 @@
 import type { ByteReader, ByteWriter } from '../base/bytes.ts';
+import { writeRange } from '../base/write_range.ts';
 import { clientCall, type CallHeader, type ClientIdentity } from '../calls/call_header.ts';
 import type { CallKind, EncodedCall } from '../calls/call_kind.ts';
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../metadata/topic_image.ts';
@@ -65,7 +66,7 @@ export function coordinatorHandler<Q extends Fields, R extends Fields>(
       const client = clientOf(request, host, Infinity);
       const { thread, header } = coordinatorOf(key, kind, apiVersion, client, host);
       const write = (writer: ByteWriter): void => {
-        if (part === null) writer.rawRange(host.arenaBytes, bodyStart, bodyEnd);
+        if (part === null) writeRange(writer, host.arenaBytes, bodyStart, bodyEnd);
         else codecOf(message).encode(writer, apiVersion, part.rest);
       };
       const answered = awaited(request, host, (answer) => {
@@ -76,7 +77,7 @@ export function coordinatorHandler<Q extends Fields, R extends Fields>(
           return respond(request, host, part.complete(decoded));
         }
         const { bytes, position, end } = answer;
-        host.beginResponse(request).rawRange(bytes, position, end);
+        writeRange(host.beginResponse(request), bytes, position, end);
         host.complete(request);
       });
       host.ask(thread, header, write, answered);

@@ -555,15 +555,6 @@ export class ByteWriter {
     if (at >= 0) this.bytes.set(value, at);
   }
 
-  /** Like `raw`, for `[start, end)` of `bytes`. A loop copies a few bytes in less time than it takes to create a view. */
-  rawRange(bytes: Uint8Array, start: number, end: number): void {
-    if (end - start > LOOPED_BYTES_MAX) return this.raw(bytes.subarray(start, end));
-    const at = this.take(end - start);
-    if (at < 0) return;
-    const into = this.bytes;
-    for (let from = start; from < end; from++) into[at + from - start] = bytes[from]!;
-  }
-
   /** Writes the element count of a classic array, -1 for null. */
   arrayCount(count: number): void {
     this.int32(count);
@@ -593,7 +584,6 @@ export class ByteWriter {
 }
 
 const STRING_BYTES_MAX = 0x7fff;
-const LOOPED_BYTES_MAX = 96;
 
 /** Returns a view of the same memory. */
 export function viewOf<Memory extends ArrayBufferLike>(bytes: Uint8Array<Memory>): DataView<Memory> {

@@ -1,5 +1,6 @@
 import { assert } from '../base/assert.ts';
 import type { ByteWriter } from '../base/bytes.ts';
+import { writeRange } from '../base/write_range.ts';
 import type { Kernels } from '../port/kernels.ts';
 import {
   ATTRIBUTES_AT,
@@ -99,9 +100,9 @@ export class RecordBatchWriter {
   appendFrom(timestamp: number, bytes: Uint8Array, start: number, keyEnd: number, valueEnd: number): void {
     const valueBytes = valueEnd < 0 ? -1 : valueEnd - keyEnd;
     const writer = this.#beginRecord(timestamp, keyEnd - start, valueBytes);
-    writer.rawRange(bytes, start, keyEnd);
+    writeRange(writer, bytes, start, keyEnd);
     writer.varint(valueBytes);
-    if (valueBytes > 0) writer.rawRange(bytes, keyEnd, valueEnd);
+    if (valueBytes > 0) writeRange(writer, bytes, keyEnd, valueEnd);
     writer.varint(0);
   }
 

@@ -261,8 +261,10 @@ test('settings that cannot be used make a listener and a connection fail', async
 test('a handshake has ten seconds', async (t) => {
   t.mock.timers.enable({ apis: ['setTimeout'] });
   const { connect } = await serve(t, ofServer);
+  // The server looks for a client's first record after a pause.
+  const passing = setInterval(() => t.mock.timers.tick(1), 5);
   const [silent, done] = [await connect(null), await connect(settings())];
-  await done.server.outcome();
+  await done.server.outcome().finally(() => clearInterval(passing));
   t.mock.timers.tick(10_000);
   assert.match((await silent.server.outcome())!, /ten seconds/);
   assert.deepEqual(done.server.events.seen, ['connected']);
