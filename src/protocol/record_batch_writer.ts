@@ -62,6 +62,8 @@ export class RecordBatchWriter {
   #writer: ByteWriter | null = null;
   #start = 0;
   #count = 0;
+  /** Where the current record must end, by the length in front of it. */
+  #recordEnd = 0;
   #baseTimestamp = 0;
   #maxTimestamp = 0;
 
@@ -93,7 +95,7 @@ export class RecordBatchWriter {
     if (key !== null) writer.raw(key);
     writer.varint(value?.byteLength ?? -1);
     if (value !== null) writer.raw(value);
-    writer.varint(0);
+    this.#endRecord(writer);
   }
 
   /** Like `append`, for a key at `[start, keyEnd)` and a value that follows it. `valueEnd` is -1 for a tombstone. */
@@ -103,20 +105,28 @@ export class RecordBatchWriter {
     writeRange(writer, bytes, start, keyEnd);
     writer.varint(valueBytes);
     if (valueBytes > 0) writeRange(writer, bytes, keyEnd, valueEnd);
-    writer.varint(0);
+    this.#endRecord(writer);
   }
 
   /** Writes a record up to the length of its key. */
   #beginRecord(timestamp: number, keyBytes: number, valueBytes: number): ByteWriter {
     const writer = this.#writer!;
     const timestampDelta = timestamp - this.#baseTimestamp;
-    writer.varint(bodyBytesOf(timestampDelta, this.#count, keyBytes, valueBytes));
+    const bodyBytes = bodyBytesOf(timestampDelta, this.#count, keyBytes, valueBytes);
+    writer.varint(bodyBytes);
+    this.#recordEnd = writer.position + bodyBytes;
     writer.int8(0);
     writer.varlong(timestampDelta);
     writer.varint(this.#count++);
     writer.varint(keyBytes);
     this.#maxTimestamp = Math.max(this.#maxTimestamp, timestamp);
     return writer;
+  }
+
+  /** Writes the count of headers, which is 0. */
+  #endRecord(writer: ByteWriter): void {
+    writer.varint(0);
+    assert(writer.position === this.#recordEnd, 'the length of a record was computed wrongly');
   }
 
   /** Appends a control record. Its key is built from the type. */
