@@ -7,6 +7,7 @@ import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Admin, Kafka, logLevel } from 'kafkajs';
 import { BrokerProcess } from '../processes/broker_process.ts';
+import { fetchOffsets } from '../processes/chaos/kafkajs.ts';
 import { hangLimitMs } from '../processes/hang_limit.ts';
 import { recordBatch } from '../processes/record_batch.ts';
 import { WireClient } from '../processes/wire_client.ts';
@@ -79,22 +80,9 @@ function startMembers(client: GroupClient, members: readonly Member[]): MemberPr
   return new MemberProcess(client, { bootstrap: `127.0.0.1:${broker.port}`, members }, partitions);
 }
 
-/** Asks again while the coordinator loads the group. kafkajs does not do that by itself. */
-async function fetchOffsets(groupId: string, topic: string): Promise<readonly { partition: number; offset: string }[]> {
-  for (;;) {
-    try {
-      const [found] = await admin.fetchOffsets({ groupId, topics: [topic] });
-      return found?.partitions ?? [];
-    } catch (error) {
-      if ((error as { type?: string }).type !== 'GROUP_LOAD_IN_PROGRESS') throw error;
-      await sleep(100);
-    }
-  }
-}
-
 /** Returns the committed offset of each partition, or -1. */
 async function committed(groupId: string, topic: string): Promise<number[]> {
-  const found = await fetchOffsets(groupId, topic);
+  const found = await fetchOffsets(admin, groupId, topic);
   const offsets = Array.from({ length: partitions }, () => -1);
   for (const { partition, offset } of found) offsets[partition] = Number(offset);
   return offsets;

@@ -2,7 +2,7 @@ import { deepEqual, ok } from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Admin, Kafka } from 'kafkajs';
 import { within } from '../../processes/broker_process.ts';
-import { connectKafkajs, createTopic } from '../../processes/chaos/kafkajs.ts';
+import { connectKafkajs, createTopic, fetchOffsets } from '../../processes/chaos/kafkajs.ts';
 import { PatientProducer, type Scene } from '../../processes/chaos/producers.ts';
 import { ReadingGroup } from '../../processes/chaos/reading_group.ts';
 import { check, PATIENT, readReplicas } from '../../processes/chaos/round.ts';
@@ -73,9 +73,9 @@ export class Load implements AsyncDisposable {
   async #checkOffsets(): Promise<void> {
     const acknowledged = new Map(this.#group.committed);
     const groupId = this.#group.id;
-    const [stored] = await administer(this.#kafka, (admin) => admin.fetchOffsets({ groupId, topics: [TOPIC] }));
+    const stored = await administer(this.#kafka, (admin) => fetchOffsets(admin, groupId, TOPIC));
     for (const [partition, offset] of acknowledged) {
-      const found = Number(stored?.partitions.find((one) => one.partition === partition)?.offset);
+      const found = Number(stored.find((one) => one.partition === partition)?.offset);
       ok(found >= offset, `partition ${partition}: offset ${offset} was committed, but the group has ${found}`);
     }
   }

@@ -2,6 +2,7 @@ import { deepEqual, equal, match, rejects } from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Kafka, logLevel, type Producer } from 'kafkajs';
 import { ErrorCode } from '../../../src/protocol/errors.ts';
+import { fetchOffsets } from '../../processes/chaos/kafkajs.ts';
 import { eventLimitMs } from '../../processes/hang_limit.ts';
 import { type Ask, askOnce, askPatiently, errorsIn } from '../../processes/patient_requests.ts';
 import { recordBatch } from '../../processes/record_batch.ts';
@@ -110,8 +111,8 @@ export async function checkEndedTransactions(cluster: TwoBuilds): Promise<void> 
   const admin = clients.adopt(kafka.admin(), (client) => client.disconnect());
   await admin.connect();
   for (const groupId of ENDED_IDS) {
-    const [stored] = await admin.fetchOffsets({ groupId, topics: [ENDED] });
-    equal(stored!.partitions[0]!.offset, '1', groupId);
+    const [stored] = await fetchOffsets(admin, groupId, ENDED);
+    equal(stored!.offset, '1', groupId);
   }
   const options = { groupId: 'auditors', readUncommitted: false, maxWaitTimeInMs: 50 };
   const consumer = clients.adopt(kafka.consumer(options), (client) => client.disconnect());

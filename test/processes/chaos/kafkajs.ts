@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Admin, Kafka, logLevel } from 'kafkajs';
+import { type Admin, Kafka, logLevel, type PartitionOffset } from 'kafkajs';
 
 /** How long a client waits for a node. A paused one does not answer. */
 const PATIENCE_MS = 3000;
@@ -14,6 +14,23 @@ export function connectKafkajs(brokers: string[]): Kafka {
     enforceRequestTimeout: true,
     retry: { initialRetryTime: 50, maxRetryTime: 500, retries: 200 },
   });
+}
+
+/**
+ * Returns the offsets that a group has committed for a topic. Asks again while the group's coordinator moves or loads it,
+ * which kafkajs does not do by itself.
+ */
+export async function fetchOffsets(admin: Admin, groupId: string, topic: string): Promise<readonly PartitionOffset[]> {
+  for (;;) {
+    try {
+      const [found] = await admin.fetchOffsets({ groupId, topics: [topic] });
+      return found?.partitions ?? [];
+    } catch (error) {
+      const { type } = error as { type?: string };
+      if (type !== 'GROUP_LOAD_IN_PROGRESS' && type !== 'NOT_COORDINATOR_FOR_GROUP') throw error;
+      await sleep(100);
+    }
+  }
 }
 
 /** Creates a topic with three replicas. Tries again while there is no controller. */
