@@ -30,6 +30,7 @@ export class LimitTarget implements Target {
   readonly name: string;
   readonly counted = null;
   readonly brief = true;
+  readonly padsWrites = true;
   readonly #child: ChildProcess;
   readonly #directory: string;
   readonly #threads: number;

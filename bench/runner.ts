@@ -7,9 +7,7 @@ import type { LoadRowResult, Measurement } from './result.ts';
 import type { LoadRow } from './rows.ts';
 import type { Target } from './targets.ts';
 
-/**
- * Brokers write batches of this size one by one and smaller ones together. No write size here is a multiple of a page.
- */
+/** Brokers write batches of this size one by one and smaller ones together. */
 const LARGE_BATCH_BYTES = 256 * 1024;
 
 export interface MeasureBounds {
@@ -51,8 +49,9 @@ export async function runRows(
 }
 
 /** Returns the size of the writes for which the pool must hold pages. */
-export function writeBytesOf({ batchBytes }: LoadRow): number {
-  return batchBytes >= LARGE_BATCH_BYTES ? batchBytes - 1000 : 65_000;
+export function writeBytesOf({ batchBytes }: LoadRow, padsWrites = false): number {
+  if (batchBytes >= LARGE_BATCH_BYTES) return batchBytes - 1000;
+  return padsWrites ? 65_536 : 65_000;
 }
 
 export async function measure(
@@ -66,7 +65,7 @@ export async function measure(
   const writes = row.workload !== 'catch-up' && (row.workload !== 'paced' || row.atHalfSpeed);
   // The `both` and `tail` loads write only half of their bytes. The other half are fetches.
   const requests = writes ? Math.floor(bounds.pages.runBytes / row.batchBytes) : Number.MAX_SAFE_INTEGER;
-  const writeBytes = writeBytesOf(row);
+  const writeBytes = writeBytesOf(row, target.padsWrites);
   if (writes) bounds.pages.hold(writeBytes);
   const giving = writes ? bounds.pages.giveBack(writeBytes) : null;
   await generator.run({ seconds: bounds.warmUpSeconds, requests: Math.ceil(requests / 4), watch });

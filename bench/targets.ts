@@ -16,6 +16,8 @@ export interface Target {
   readonly counted: BrokerProcess | null;
   /** True if half the usual run time is enough, because the target reaches its full speed at once. */
   readonly brief: boolean;
+  /** True if it pads small writes to multiples of 64 KiB (`src/log/file_growth.ts`). */
+  readonly padsWrites: boolean;
   /** Prepares a run of the row: topic, data and connections. */
   open(row: LoadRow, generator: GeneratorProcess): Promise<void>;
   /** Cleans up after a run. The generator's connections are already closed. */
@@ -28,6 +30,7 @@ export class BrokerTarget implements Target {
   readonly pid: number | null;
   readonly counted: BrokerProcess | null;
   readonly brief = false;
+  readonly padsWrites: boolean;
   readonly address: BrokerAddress;
   readonly versions: BrokerVersions;
   readonly #own: BrokerProcess | null;
@@ -44,6 +47,7 @@ export class BrokerTarget implements Target {
     pid: number | null,
     own: BrokerProcess | null,
     shards: number,
+    padsWrites: boolean,
   ) {
     this.name = name;
     this.address = address;
@@ -52,18 +56,24 @@ export class BrokerTarget implements Target {
     this.#own = own;
     this.counted = own !== null && own.probed ? own : null;
     this.#shards = shards;
+    this.padsWrites = padsWrites;
   }
 
   /** Connects to another broker. Pass its process id, if known, to measure its CPU time. */
-  static async reach(name: string, address: BrokerAddress, pid: number | null): Promise<BrokerTarget> {
-    return new BrokerTarget(name, address, await negotiate(address), pid, null, 0);
+  static async reach(
+    name: string,
+    address: BrokerAddress,
+    pid: number | null,
+    padsWrites = false,
+  ): Promise<BrokerTarget> {
+    return new BrokerTarget(name, address, await negotiate(address), pid, null, 0, padsWrites);
   }
 
   /** Starts a broker from this repository. `end` stops it. */
   static async start(name: string, options: OwnOptions): Promise<BrokerTarget> {
     const own = await BrokerProcess.start({ nodeOptions: [], countViews: false, ...options });
     const address = { host: '127.0.0.1', port: own.port };
-    return new BrokerTarget(name, address, await negotiate(address), own.pid, own, options.shards);
+    return new BrokerTarget(name, address, await negotiate(address), own.pid, own, options.shards, true);
   }
 
   async open(row: LoadRow, generator: GeneratorProcess): Promise<void> {

@@ -18,11 +18,11 @@ const CHUNK = Buffer.alloc(1 << 20, 0x5a);
 /** Bytes that the pool holds, relative to what a run may write. Other programs take some of the freed pages. */
 const HELD_OVER_WRITTEN = 1.25;
 /**
- * Maximum bytes of a run, as a share of free memory. The pool's pages are dirty. Together with those for a second write
- * size they must stay below a tenth of memory, where Linux starts to write them back, and far below a fifth, where it
+ * Maximum bytes of a run, as a share of free memory. The pool's pages are dirty. Together with those for two other write
+ * sizes they must stay below a tenth of memory, where Linux starts to write them back, and far below a fifth, where it
  * slows writers down.
  */
-const HELD_SHARE_MAX = 1 / 28;
+const HELD_SHARE_MAX = 1 / 38;
 
 /** Bytes freed in advance. Enough for the fastest writer until the next check. */
 const FREE_AHEAD_BYTES = 64 * 2 ** 20;

@@ -30,10 +30,10 @@ const BYSTANDER_RUN_FACTOR = 1.5;
 
 export function loadSecured(subject: Subject, acls: number, tools: StateTools): Promise<StateFigures> {
   if (subject.controller === null) return Promise.resolve([]);
-  const warmUp =
-    subject instanceof BuiltSubject ? Math.min(OWN_WARM_UP_SECONDS, tools.warmUp) : OTHER_WARM_UP_FACTOR * tools.warmUp;
+  const isOwn = subject instanceof BuiltSubject;
+  const warmUp = isOwn ? Math.min(OWN_WARM_UP_SECONDS, tools.warmUp) : OTHER_WARM_UP_FACTOR * tools.warmUp;
   return withSecuredNode(subject.controller, tools.directory, acls, async ({ pid, plain, securedPort }) =>
-    measureAll(await BrokerTarget.reach(subject.name, plain, pid), securedPort, warmUp, tools),
+    measureAll(await BrokerTarget.reach(subject.name, plain, pid, isOwn), securedPort, warmUp, tools),
   );
 }
 
@@ -61,6 +61,13 @@ async function measureAll(
       const { cpu, requests } = await measure(bounds, row, target, generator);
       const value = ((cpu!.user + cpu!.kernel) * 1e6) / requests;
       figures.push({ name: `${row.title}, CPU of a request`, unit: 'µs', value });
+      if (row.workload === 'produce') {
+        figures.push({
+          name: `${row.title}, of that in the kernel`,
+          unit: 'µs',
+          value: (cpu!.kernel * 1e6) / requests,
+        });
+      }
       await afterRun?.();
     }
     await target.open(bystanderRow, generator);
