@@ -17,6 +17,7 @@ const bundles = Object.entries({
   'embedded-security_certificates_main.js': 'src/tools/embedded-security/certificates_main.ts',
   'background.js': 'workers/background.ts',
   'embedded.js': 'workers/embedded.ts',
+  'http.js': 'workers/http.ts',
   'shard.js': 'workers/shard.ts',
 });
 
@@ -35,7 +36,7 @@ const { dependencies } = JSON.parse(readFileSync('package.json', 'utf8')) as {
  * outside of it 3 to 5 ms each for the search of their files, which may be gone by the time a running node needs them.
  * Packages loaded late or with native parts stay outside.
  */
-const bundled = ['properties-file', 'snappyjs'];
+const bundled = ['properties-file', 'snappyjs', 'hono', '@hono/node-server'];
 const external = [
   /^node:/,
   ...Object.keys(dependencies)

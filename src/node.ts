@@ -6,6 +6,9 @@ import { ControlThread } from './control/control_thread.ts';
 import type { ControlPorts } from './control/control_ports.ts';
 import type { ControlEvents } from './control/control_events.ts';
 import { geometryOf } from './control/geometry.ts';
+import { HttpThread } from './http_thread.ts';
+import { openMailbox } from './platform/mailboxes.ts';
+import { NO_MAILBOX } from './port/mailbox.ts';
 import type { ListenerConfig, NodeConfig } from './config/node_config.ts';
 import { addressSpaceWarning } from './platform/address_space.ts';
 import { ArenaMemory } from './platform/arena_memory.ts';
@@ -71,26 +74,34 @@ export async function startNode(
   const fastPaths = newFastPathState(config.hasFastPaths);
   // Logs a missing `node:ffi` before a shard can, which would print it in an embedding program that wants no log.
   offersForeignFunctions(new FastPaths(fastPaths, log));
+  const http = config.http.listener === null ? null : new HttpThread(config.shards);
   const threads = createControlThreads({
     url: workerUrl('shard'),
     limits: shardLimits(config.groups.loadedBytesMax, config.transactions.loadedBytesMax),
     memory,
     fastPaths,
     write,
+    mailboxOf: http === null ? undefined : (thread) => http.endOf(thread),
   });
   threads.prepare(config.shards);
-  const started = await startControl(config, log, events, threads, arenas, fastPaths, isForced);
+  const started = await startControl(config, log, events, { threads, http, arenas, fastPaths }, isForced);
   if (typeof started === 'string') threads.abandonPrepared();
   return started;
+}
+
+/** What exists before the configuration is checked against the machine. */
+interface Prepared {
+  readonly threads: ControlThreads;
+  readonly http: HttpThread | null;
+  readonly arenas: ArenaMemory;
+  readonly fastPaths: FastPathState;
 }
 
 async function startControl(
   written: NodeConfig,
   log: Log,
   events: ControlEvents,
-  threads: ControlThreads,
-  arenas: ArenaMemory,
-  fastPaths: FastPathState,
+  { threads, http, arenas, fastPaths }: Prepared,
   isForced: boolean,
 ): Promise<RunningNode | string> {
   const config = await withAddresses(written);
@@ -141,9 +152,11 @@ async function startControl(
     oauth,
     kerberos,
     log,
+    mailbox: http === null ? NO_MAILBOX : openMailbox(http.endOf(0)),
     network,
     allocateArenas: () => arenas.allocate(),
   };
+  http?.start(config, poolBudget, log);
   warnOfMissingSeeds(ports, config);
   const kept = config.joining?.secure ? await keepCertificate(ports, config) : null;
   if (typeof kept === 'string') {

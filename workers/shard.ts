@@ -12,7 +12,7 @@ import { createNetwork } from '../src/platform/network/network.ts';
 import { createOAuth } from '../src/platform/oauth/oauth.ts';
 import { proveSocketPaths } from '../src/platform/network/socket_proofs.ts';
 import { giveBackAfterStart } from '../src/platform/spare_heap.ts';
-import { enterShardThread, fastPathsOfShard, logLinesOfShard } from '../src/platform/threads.ts';
+import { enterShardThread, fastPathsOfShard, logLinesOfShard, mailboxOfShard } from '../src/platform/threads.ts';
 import { diskOptions, systemCallCounter, type ShardProgramBoot } from '../src/machine.ts';
 import { patterns } from '../src/platform/patterns.ts';
 import { Shard } from '../src/shard/shard.ts';
@@ -53,6 +53,7 @@ new Shard(
     oauth: createOAuth(),
     kerberos,
     log,
+    mailbox: mailboxOfShard(),
   },
   shard,
 );

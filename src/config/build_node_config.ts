@@ -14,6 +14,7 @@ import type {
 import { parseAddressCaps } from './address_caps.ts';
 import { readAuthorizer } from './authorizer_config.ts';
 import { readDelegationTokens } from './delegation_token_config.ts';
+import { readHttpConfig } from './http_config.ts';
 import { readJoining } from './joining_keys.ts';
 import type { JaasFile } from './jaas.ts';
 import { NodeSasl } from './node_sasl.ts';
@@ -89,6 +90,7 @@ export function buildNodeConfig(
   const storage = readStorage(values, findings);
   const replication = readReplication(values, findings);
   const authorizer = readAuthorizer(values, findings);
+  const http = readHttpConfig(values, findings);
   checkTopicDefaults(values, findings);
   checkOrder(values, findings);
   if (set === null || findings.errors.length > errorsBefore) return null;
@@ -122,6 +124,7 @@ export function buildNodeConfig(
     groups: readGroups(values, machine, shards),
     transactions: readTransactions(values, machine, shards),
     authorizer,
+    http,
     delegationTokens: readDelegationTokens(values),
     written: [...values.all()]
       .filter(({ origin }) => origin.kind !== 'default')

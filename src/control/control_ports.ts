@@ -7,6 +7,7 @@ import type { Entropy } from '../port/entropy.ts';
 import type { Kerberos } from '../port/kerberos.ts';
 import type { Kernels } from '../port/kernels.ts';
 import type { Log } from '../port/log.ts';
+import type { Mailbox } from '../port/mailbox.ts';
 import type { Network } from '../port/network.ts';
 import type { OAuth } from '../port/oauth.ts';
 import type { Threads } from '../port/threads.ts';
@@ -23,6 +24,8 @@ export interface ControlPorts {
   readonly oauth: OAuth;
   readonly kerberos: Kerberos;
   readonly log: Log;
+  /** To the HTTP thread. */
+  readonly mailbox: Mailbox;
   /** For connections to other nodes. The shards have the listeners. */
   readonly network: Network;
   /** Only on a node with `millrace.secure` and the cluster secret. */

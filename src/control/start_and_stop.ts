@@ -5,6 +5,7 @@ import { AwaitedLeaderships } from './awaited_leaderships.ts';
 import type { ControlPorts } from './control_ports.ts';
 import type { Foundation } from './foundation.ts';
 import { Listening } from './listening.ts';
+import { OBSERVED_BOOT, type ObservedBoot } from './observed_boot.ts';
 import { ShardOrders } from './shard_orders.ts';
 import { StartDeadline } from './start_deadline.ts';
 import { StopPhases } from './stop_phases.ts';
@@ -52,27 +53,30 @@ export function buildStartAndStop(options: StartAndStopOptions): StartAndStop {
   };
 }
 
-/** Starts the thread of each shard. `exited` gets null for a thread that has ended without an error. */
+/**
+ * Starts the thread of each shard, and shows the HTTP thread the shared memory. `exited` gets null for a shard that has
+ * ended without an error.
+ */
 export function spawnShards(
-  { threads }: ControlPorts,
+  { threads, mailbox }: ControlPorts,
   config: NodeConfig,
   { directories, memory }: Foundation,
   exited: (thread: number, failure: ThreadFailure | null) => void,
 ): void {
+  const boot: ObservedBoot = {
+    config: { ...config, joining: null },
+    clusterId: directories.clusterId,
+    incarnationId: directories.incarnationId,
+    shared: memory.shared,
+    publishedOffset: memory.publishedOffset,
+    partitionIndex: memory.partitionIndex,
+    recoveryPoints: memory.recoveryPoints,
+    ports: memory.listenerPorts,
+    knownController: memory.knownController,
+    unservedKinds: memory.unservedKinds,
+  };
   for (let thread = 1; thread <= config.shards; thread++) {
-    const boot: ShardBoot = {
-      thread,
-      config: { ...config, joining: null },
-      clusterId: directories.clusterId,
-      incarnationId: directories.incarnationId,
-      shared: memory.shared,
-      publishedOffset: memory.publishedOffset,
-      partitionIndex: memory.partitionIndex,
-      recoveryPoints: memory.recoveryPoints,
-      ports: memory.listenerPorts,
-      knownController: memory.knownController,
-      unservedKinds: memory.unservedKinds,
-    };
-    threads.spawnShard(thread, boot, (failure) => exited(thread, failure));
+    threads.spawnShard(thread, { ...boot, thread } satisfies ShardBoot, (failure) => exited(thread, failure));
   }
+  mailbox.send(OBSERVED_BOOT, boot);
 }

@@ -18,18 +18,22 @@ import type { PublishedOffset } from './published_offset.ts';
 export class MetadataFollower {
   readonly #reader: ImageReader;
   readonly #publishedOffset: PublishedOffset;
-  readonly #thread: number;
+  readonly #thread: number | null;
   /** Number of the last announcement that was followed. */
   #announcement = 0;
   #seenVersion = 0;
 
-  /** See `ImageReader` for the other parameters. */
+  /**
+   * See `ImageReader` for the other parameters.
+   *
+   * @param thread null for a reader that control does not wait for before it removes files
+   */
   constructor(
     disk: Disk,
     kernels: Kernels,
     directory: string,
     publishedOffset: PublishedOffset,
-    thread: number,
+    thread: number | null,
     image: MetadataImage,
     partitionsMax: number,
   ) {
@@ -68,7 +72,7 @@ export class MetadataFollower {
     if (start !== null) {
       const problem = this.#follow(announcement, start, changes) ?? this.#reader.readTo(committed, changes);
       if (problem !== null) return this.#publishedOffset.announcement === announcement ? problem : null;
-      this.#publishedOffset.applied(this.#thread, committed);
+      if (this.#thread !== null) this.#publishedOffset.applied(this.#thread, committed);
     }
     this.#seenVersion = version;
     return null;

@@ -8,7 +8,7 @@ import { fileURLToPath, URL } from 'node:url';
 const isBuilt = !import.meta.url.endsWith('.ts');
 
 /** Returns the module that a thread of this kind runs. */
-export function workerUrl(kind: 'shard' | 'background' | 'embedded'): URL {
+export function workerUrl(kind: 'shard' | 'background' | 'embedded' | 'http'): URL {
   return new URL(isBuilt ? `./${kind}.js` : `../../workers/${kind}.ts`, import.meta.url);
 }
 

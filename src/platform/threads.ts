@@ -9,11 +9,13 @@ import {
 import type { MessagePort, ResourceLimits } from 'node:worker_threads';
 
 import { assert } from '../base/assert.ts';
+import { NO_MAILBOX, type Mailbox } from '../port/mailbox.ts';
 import type { ThreadFailure, Threads } from '../port/threads.ts';
 import { addressSpaceLimit } from './address_space.ts';
 import type { WasmMemory } from './arena_memory.ts';
 import type { FastPathState } from './fast_paths.ts';
 import { LoopKeeper } from './loop_keeper.ts';
+import { openMailbox, type MailboxEnd } from './mailboxes.ts';
 
 export interface ShardProgram {
   /** The module that a shard runs: `workers/shard.ts` or its built file. */
@@ -25,6 +27,8 @@ export interface ShardProgram {
   readonly fastPaths?: FastPathState;
   /** Receives the lines that the shards write to `logLinesOfShard`. */
   readonly write?: ((line: string) => void) | null;
+  /** Returns the end of a shard's mailbox, which `mailboxOfShard` opens. */
+  readonly mailboxOf?: ((thread: number) => MailboxEnd) | undefined;
 }
 
 const SHARD_HEAP_MB = 1000;
@@ -144,7 +148,14 @@ export function logLinesOfShard(): ((line: string) => void) | null {
   return sendsLines ? (line) => control.postMessage(line) : null;
 }
 
+/** Opens the shard's mailbox to the HTTP thread. */
+export function mailboxOfShard(): Mailbox {
+  const { mailbox } = workerData as ShardData;
+  return mailbox === undefined ? NO_MAILBOX : openMailbox(mailbox);
+}
+
 interface ShardData {
+  readonly mailbox: MailboxEnd | undefined;
   readonly thread: number;
   readonly fastPaths: FastPathState | undefined;
   /** Delivers a single message: the memory of the `ShardProgram`. Log lines go the other way. */
@@ -177,10 +188,11 @@ class ShardWorker {
     this.#write = program.write ?? null;
     if (this.#write !== null) port1.on('message', this.#write);
     const sendsLines = this.#write !== null;
+    const mailbox = program.mailboxOf?.(thread);
     this.#worker = new Worker(program.url, {
       name: `shard ${thread}`,
-      workerData: { thread, control: port2, sendsLines, fastPaths: program.fastPaths } satisfies ShardData,
-      transferList: [port2],
+      workerData: { thread, control: port2, sendsLines, mailbox, fastPaths: program.fastPaths } satisfies ShardData,
+      transferList: mailbox === undefined ? [port2] : [port2, mailbox.port],
       resourceLimits: program.limits,
     });
     // 'error' comes before 'exit'. It is reported at once, so that no request that the thread left half done is

@@ -6,6 +6,7 @@ import type { Entropy } from './entropy.ts';
 import type { Kerberos } from './kerberos.ts';
 import type { Kernels } from './kernels.ts';
 import type { Log } from './log.ts';
+import type { Mailbox } from './mailbox.ts';
 import type { Network } from './network.ts';
 import type { OAuth } from './oauth.ts';
 import type { Patterns } from './patterns.ts';
@@ -25,4 +26,6 @@ export interface ShardPorts {
   readonly oauth: OAuth;
   readonly kerberos: Kerberos;
   readonly log: Log;
+  /** To the HTTP thread. */
+  readonly mailbox: Mailbox;
 }

@@ -176,3 +176,27 @@ elif { command -v krb5-config || DEBIAN_FRONTEND=noninteractive apt-get install 
 else
   echo 'gssapi for Python: installation failed (needs the Debian package libkrb5-dev)'
 fi
+
+# The tests of metrics and deployment start these programs themselves. Debian's package is only unpacked, so no service starts.
+operations="$clients/operations"
+if [ -x "$operations/bin/kube-apiserver" ] && [ -x "$operations/bin/helm" ]; then
+  echo 'Helm, etcd and the API server of Kubernetes: already installed'
+elif command -v micromamba >/dev/null &&
+  micromamba create --quiet -y -p "$operations" -c conda-forge kubernetes-server kubernetes-helm etcd >/dev/null 2>&1; then
+  echo 'Helm, etcd and the API server of Kubernetes: installed'
+else
+  echo 'Helm, etcd and the API server of Kubernetes: installation failed (needs micromamba)'
+fi
+
+if [ -x "$operations/bin/promtool" ]; then
+  echo 'Prometheus: already installed'
+elif unpacked="$(mktemp -d)" && (cd "$unpacked" && apt-get download -qq prometheus >/dev/null 2>&1 &&
+  # Since Debian 13, promtool has a package of its own.
+  { apt-get download -qq promtool >/dev/null 2>&1 || true; } &&
+  for package in *.deb; do dpkg-deb -x "$package" .; done) &&
+  mkdir -p "$operations/bin" && cp "$unpacked/usr/bin/prometheus" "$unpacked/usr/bin/promtool" "$operations/bin"; then
+  echo 'Prometheus: installed'
+else
+  echo 'Prometheus: installation failed (Debian package prometheus)'
+fi
+rm -rf "${unpacked:-}"

@@ -7,6 +7,7 @@ import type { Disk } from '../../src/port/disk.ts';
 import type { Entropy } from '../../src/port/entropy.ts';
 import type { Kernels } from '../../src/port/kernels.ts';
 import type { Log } from '../../src/port/log.ts';
+import { NO_MAILBOX, type Mailbox } from '../../src/port/mailbox.ts';
 import type { Network } from '../../src/port/network.ts';
 import type { Threads } from '../../src/port/threads.ts';
 import type { DiskOptions } from './ports/disk_faults.ts';
@@ -39,6 +40,7 @@ export interface SimPorts extends ReturnType<typeof simLogins> {
   readonly entropy: Entropy;
   readonly kernels: Kernels;
   readonly log: Log;
+  readonly mailbox: Mailbox;
   /** Only for the control thread. */
   readonly background: BackgroundPool;
 }
@@ -276,6 +278,7 @@ export class SimNode {
       entropy: new SimEntropy(this.world.random.fork()),
       kernels: simKernels,
       log: this.log,
+      mailbox: NO_MAILBOX,
     };
   }
 

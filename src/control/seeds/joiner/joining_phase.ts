@@ -23,7 +23,7 @@ import { enterCluster, enterForeignCluster, type MemberStart } from './joined_no
 import { JoiningListener } from './joining_listener.ts';
 import { writeMembership } from './stored_membership.ts';
 
-export type JoiningPorts = Omit<ControlPorts, 'background' | 'threads'>;
+export type JoiningPorts = Omit<ControlPorts, 'background' | 'threads' | 'mailbox'>;
 
 export interface JoiningEvents {
   /** The node belongs to a cluster. The `JoiningPhase` keeps serving other nodes until `close` is called. */

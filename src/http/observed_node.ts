@@ -1,0 +1,52 @@
+import type { NodeConfig } from '../config/node_config.ts';
+import type { ObservedBoot } from '../control/observed_boot.ts';
+import { IGNORED_CHANGES } from '../metadata/metadata_changes.ts';
+import { MetadataFollower } from '../metadata/metadata_follower.ts';
+import { MetadataImage } from '../metadata/metadata_image.ts';
+import { METADATA_TOPIC_DIRECTORY } from '../metadata/metadata_topic.ts';
+import { PartitionIndex } from '../metadata/partition_index.ts';
+import { FoundPartitions } from '../metadata/partition_store.ts';
+import { PublishedOffset } from '../metadata/published_offset.ts';
+import type { Disk } from '../port/disk.ts';
+import type { Kernels } from '../port/kernels.ts';
+import { CounterSums } from '../shared-memory/counters.ts';
+import type { SharedMemory } from '../shared-memory/layout.ts';
+import { PartitionColumns } from '../shared-memory/partition_columns.ts';
+import { PartitionTable } from '../shared-memory/partition_table.ts';
+
+/** The running node, as far as the HTTP thread can read it without asking another thread. */
+export class ObservedNode {
+  readonly boot: ObservedBoot;
+  readonly config: NodeConfig;
+  readonly shared: SharedMemory;
+  readonly counters: CounterSums;
+  readonly table: PartitionTable;
+  readonly columns: PartitionColumns;
+  readonly #image: MetadataImage;
+  readonly #follower: MetadataFollower;
+
+  constructor(boot: ObservedBoot, { disk, kernels }: { readonly disk: Disk; readonly kernels: Kernels }) {
+    const { config, shared } = boot;
+    const { metadataDirectory, partitionsMax } = config.storage;
+    this.boot = boot;
+    this.config = config;
+    this.shared = shared;
+    this.counters = new CounterSums(shared.counters);
+    this.table = new PartitionTable(shared.rows);
+    this.columns = new PartitionColumns(shared.partitionColumns, shared.idLists, partitionsMax);
+    this.#image = new MetadataImage(
+      kernels,
+      new FoundPartitions(new PartitionIndex(boot.partitionIndex), this.columns),
+    );
+    const directory = `${metadataDirectory}/${METADATA_TOPIC_DIRECTORY}`;
+    const published = new PublishedOffset(boot.publishedOffset);
+    this.#follower = new MetadataFollower(disk, kernels, directory, published, null, this.#image, partitionsMax);
+  }
+
+  /** Returns the newest metadata. It is empty until control knows the committed metadata. */
+  image(): MetadataImage {
+    const problem = this.#follower.isBehind ? this.#follower.catchUp(IGNORED_CHANGES) : null;
+    if (problem !== null) throw new Error(`cannot read the metadata log: ${problem}`);
+    return this.#image;
+  }
+}

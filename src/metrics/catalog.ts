@@ -1,0 +1,5 @@
+import type { MetricSection } from './metric.ts';
+import { THREAD_METRICS } from './thread_metrics.ts';
+
+/** Every metric, in the order of the reference page. */
+export const METRIC_SECTIONS: readonly MetricSection[] = [{ title: 'Threads', metrics: THREAD_METRICS }];
