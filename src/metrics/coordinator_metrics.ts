@@ -1,0 +1,102 @@
+import { counter, gauge, PARTITION, TOPIC, type Label } from './metric.ts';
+
+const GROUP: Label = { name: 'consumergroup', bound: 'the groups that the node coordinates', isPrivate: true };
+const GROUP_STATE: Label = { name: 'state', bound: 'Empty, PreparingRebalance, CompletingRebalance and Stable' };
+const KIND: Label = { name: 'kind', bound: 'groups and transactions' };
+
+/** The names that begin with `kafka_consumergroup` are those of kafka_exporter. */
+export const LAG_METRICS = {
+  offset: gauge(
+    'kafka_consumergroup_current_offset',
+    'The offset that the group has committed.',
+    GROUP,
+    TOPIC,
+    PARTITION,
+  ),
+  offsetSum: gauge(
+    'kafka_consumergroup_current_offset_sum',
+    'The sum of the committed offsets in the topic.',
+    GROUP,
+    TOPIC,
+  ),
+  lag: gauge(
+    'kafka_consumergroup_lag',
+    'Offsets from the first unread record to the high watermark. Left out while the leader of the partition does not answer.',
+    GROUP,
+    TOPIC,
+    PARTITION,
+  ),
+  lagSum: gauge(
+    'kafka_consumergroup_lag_sum',
+    'The sum of the lags in the topic. Left out unless all of them are known.',
+    GROUP,
+    TOPIC,
+  ),
+  lagSeconds: gauge(
+    'millrace_consumergroup_lag_seconds',
+    'The age of the first unread record by its timestamp, or 0 if the group has read everything. Left out while it is not known.',
+    GROUP,
+    TOPIC,
+    PARTITION,
+  ),
+  removed: gauge(
+    'millrace_consumergroup_removed_offsets',
+    'Offsets that were removed from the log before the group had read them. Left out if there are none.',
+    GROUP,
+    TOPIC,
+    PARTITION,
+  ),
+  unknown: gauge(
+    'millrace_consumergroup_lags_unknown',
+    'Committed offsets whose lag is left out, because it is not known or beyond the limit of series.',
+    { name: 'unit', bound: 'records and seconds' },
+  ),
+  age: gauge('millrace_consumergroup_sample_age_seconds', 'Time since the offsets of this scrape were read.'),
+};
+
+export const GROUP_METRICS = {
+  members: gauge('kafka_consumergroup_members', 'Members of the group.', GROUP),
+  state: gauge('millrace_consumergroup_state', 'Always 1, with the present state of the group.', GROUP, GROUP_STATE),
+  generation: gauge(
+    'millrace_consumergroup_generation',
+    'The generation of the group. Each rebalance raises it.',
+    GROUP,
+  ),
+  groups: gauge('millrace_groups', 'Groups that the node coordinates.', GROUP_STATE),
+  offsets: gauge('millrace_group_offsets', 'Committed offsets that the node stores for its groups.'),
+  rebalances: counter('millrace_group_rebalances_total', 'Rebalances in which a group has reached a new generation.'),
+  commits: counter('millrace_group_offset_commits_total', 'Offsets that were committed, one for each partition.'),
+};
+
+export const TRANSACTION_METRICS = {
+  ids: gauge('millrace_transactional_ids', 'Transactional ids that the node coordinates.', {
+    name: 'state',
+    bound: 'Empty, Ongoing, PrepareCommit, PrepareAbort, CompleteCommit and CompleteAbort',
+  }),
+  oldest: gauge(
+    'millrace_transaction_oldest_open_seconds',
+    'The age of the oldest transaction that is not complete, or 0 if there is none. It holds up read_committed consumers.',
+  ),
+  completed: counter('millrace_transactions_total', 'Transactions that were completed.', {
+    name: 'outcome',
+    bound: 'commit and abort',
+  }),
+  timeouts: counter(
+    'millrace_transaction_timeouts_total',
+    'Transactions that were aborted after transaction.timeout.ms.',
+  ),
+};
+
+export const COORDINATOR_METRICS = {
+  partitions: gauge(
+    'millrace_coordinator_partitions',
+    'Partitions of __consumer_offsets and __transaction_state that the node leads. Only a serving one answers its clients.',
+    KIND,
+    { name: 'state', bound: 'loading, serving and failed' },
+  ),
+  memory: gauge(
+    'millrace_coordinator_memory_ratio',
+    'The used part of millrace.groups.bytes.max or millrace.transactions.bytes.max, in the shard that uses most.',
+    KIND,
+  ),
+};
