@@ -1,16 +1,29 @@
 import { COORDINATOR_METRICS, GROUP_METRICS, LAG_METRICS, TRANSACTION_METRICS } from './coordinator_metrics.ts';
 import { HEALTH_METRICS } from './health_metrics.ts';
 import type { MetricSection } from './metric.ts';
+import { PARTITION_METRICS, REPLICATION_METRICS, STORAGE_METRICS } from './partition_metrics.ts';
+import { CONTROLLER_METRICS, QUORUM_METRICS } from './quorum_metrics.ts';
+import { CLIENT_METRICS, REQUEST_METRICS } from './request_metrics.ts';
 import { TELEMETRY_METRICS } from './telemetry_metrics.ts';
-import { THREAD_METRICS } from './thread_metrics.ts';
+import { PROCESS_METRICS, THREAD_METRICS } from './thread_metrics.ts';
+import { TRAFFIC_METRICS } from './traffic_metrics.ts';
 
 /** Every metric, in the order of the reference page. */
 export const METRIC_SECTIONS: readonly MetricSection[] = [
+  { title: 'Traffic', metrics: TRAFFIC_METRICS },
+  { title: 'Requests', metrics: REQUEST_METRICS },
+  { title: 'Connections, logins and quotas', metrics: CLIENT_METRICS },
+  { title: 'Replication', metrics: REPLICATION_METRICS },
+  { title: 'Partitions', metrics: PARTITION_METRICS },
+  { title: 'Storage', metrics: STORAGE_METRICS },
+  { title: 'Controller', metrics: CONTROLLER_METRICS },
+  { title: 'Metadata quorum', metrics: QUORUM_METRICS },
   { title: 'Consumer lag', metrics: LAG_METRICS },
   { title: 'Groups', metrics: GROUP_METRICS },
   { title: 'Transactions', metrics: TRANSACTION_METRICS },
   { title: 'Coordinators', metrics: COORDINATOR_METRICS },
   { title: 'Health', metrics: HEALTH_METRICS },
   { title: 'Threads', metrics: THREAD_METRICS },
+  { title: 'Process', metrics: PROCESS_METRICS },
   { title: 'Client metrics and OTLP', metrics: TELEMETRY_METRICS },
 ];

@@ -2,7 +2,7 @@
 export interface Metric {
   /** With its unit, and with `_total` for a counter, unless well-known dashboards read another name. */
   readonly name: string;
-  readonly type: 'counter' | 'gauge' | 'histogram';
+  readonly type: 'counter' | 'gauge' | 'histogram' | 'untyped';
   /** One or two sentences. */
   readonly help: string;
   readonly labels: readonly Label[];
@@ -29,6 +29,8 @@ const declaring =
 export const counter = declaring('counter');
 export const gauge = declaring('gauge');
 export const histogram = declaring('histogram');
+/** For a gauge whose well-known name ends with `_count`, which Prometheus reserves for histograms. */
+export const untyped = declaring('untyped');
 
 export const TOPIC: Label = { name: 'topic', bound: 'the topics of the cluster', isPrivate: true };
 export const PARTITION: Label = { name: 'partition', bound: 'the partitions of the topic' };
