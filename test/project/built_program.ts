@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
+import type * as millrace from '../../src/index.ts';
 import { root } from './source_files.ts';
 
 const { isBuildCurrent } = createRequire(import.meta.url)('../../packaging/build_record.cjs') as {
@@ -13,6 +14,11 @@ let launcher: string | undefined;
 /** Returns the launcher in `dist/` if that was built from the present sources, and else that of the sources. */
 export function currentLauncher(): string {
   return (launcher ??= join(root, isBuildCurrent(root) ? 'dist/launch.cjs' : 'src/cli/launch.cjs'));
+}
+
+/** Loads the package's exports by the same rule. */
+export function currentExports(): Promise<typeof millrace> {
+  return import(join(root, isBuildCurrent(root) ? 'dist/index.js' : 'src/index.ts')) as Promise<typeof millrace>;
 }
 
 export function buildIfOutdated(): void {
