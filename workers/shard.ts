@@ -17,6 +17,7 @@ import { diskOptions, systemCallCounter, type ShardProgramBoot } from '../src/ma
 import { patterns } from '../src/platform/patterns.ts';
 import { Shard } from '../src/shard/shard.ts';
 import { counter, CounterSums } from '../src/shared-memory/counters.ts';
+import { publishVitals } from '../src/thread_vitals.ts';
 
 const { thread, state } = fastPathsOfShard();
 const name = `shard ${thread}`;
@@ -38,9 +39,11 @@ kernels.expectBatchesIn(() => {
   return memory && { memory, ownPage: shard.thread, arenas };
 });
 
+const clock = createClock();
+const mailbox = mailboxOfShard();
 new Shard(
   {
-    clock: createClock(),
+    clock,
     disk: createDisk({ ...diskOptions(shard.config, poolBudget), countSystemCall, foreignFunctions }),
     // All shards have the same certificates, so one speaks of them.
     network: createNetwork({ countSystemCall, socketPaths, foreignFunctions, log: thread === 1 ? log : null }),
@@ -53,9 +56,10 @@ new Shard(
     oauth: createOAuth(),
     kerberos,
     log,
-    mailbox: mailboxOfShard(),
+    mailbox,
   },
   shard,
 );
+if (mailbox.isConnected) publishVitals(shard.shared, thread, clock);
 const counters = new CounterSums(shard.shared.counters);
 giveBackAfterStart('shard', () => counters.of(thread, counter.requests));

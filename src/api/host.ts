@@ -18,10 +18,12 @@ import type { Kernels } from '../port/kernels.ts';
 import type { Log } from '../port/log.ts';
 import type { AuditLog } from '../security/audit_log.ts';
 import type { Authorizer } from '../security/authorizer/authorizer.ts';
+import type { CounterBlock } from '../shared-memory/counters.ts';
 import type { FollowerTable } from '../shared-memory/follower_table.ts';
 import type { MarkerCounts } from '../shared-memory/marker_counts.ts';
 import type { PartitionColumns } from '../shared-memory/partition_columns.ts';
 import type { PartitionTable } from '../shared-memory/partition_table.ts';
+import type { TopicTraffic } from '../shared-memory/topic_traffic.ts';
 import type { FetchPlan } from './fetch/fetch_plan.ts';
 import type { FetchSessions } from './fetch/fetch_sessions.ts';
 import type { MeteredCodecs } from './metered_codecs.ts';
@@ -56,6 +58,8 @@ export interface HostView {
   readonly verifier: TransactionVerifier;
   readonly producerIds: Pick<ProducerIds, 'next'>;
   readonly markerCounts: MarkerCounts;
+  readonly counters: CounterBlock;
+  readonly traffic: TopicTraffic;
   readonly transactionConfig: Pick<TransactionConfig, 'addPartitionsBackoffMs' | 'addPartitionsBackoffMsMax'>;
   /** The sessions that this shard created. */
   readonly fetchSessions: FetchSessions;

@@ -88,6 +88,8 @@ export class Request {
   /** The longest time for which the request has paused its connection, and which its response states. */
   throttleMs = 0;
   fetch: FetchPlan | null = null;
+  /** True if the request is a Fetch of a replica. Known once it is done. */
+  isFollowerFetch = false;
   /** Errors of single records and current leaders, for partitions in a Produce response. Null if there are none. */
   details: PartitionDetails[] | null = null;
   /** Number of error messages, for batches and for single records, that `details` was offered. */
@@ -129,6 +131,7 @@ export class Request {
     this.account = null;
     this.throttleMs = 0;
     this.fetch = null;
+    this.isFollowerFetch = false;
     this.details = null;
     this.errorTexts = 0;
     this.next = null;

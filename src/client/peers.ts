@@ -39,6 +39,14 @@ export interface PeersOptions extends ClientPorts {
   readonly newMemory?: (bytes: number) => Uint8Array;
 }
 
+/** What a client has sent and received since its start. The bytes are those of the bodies. */
+export interface PeerTraffic {
+  requests: number;
+  responses: number;
+  bytesSent: number;
+  bytesReceived: number;
+}
+
 interface Node {
   readonly endpoint: Endpoint;
   readonly link: Link;
@@ -54,6 +62,7 @@ interface Node {
  * owner calls `tick` when `nextMs` is reached. Only `send` and `open` can make `nextMs` earlier.
  */
 export class Peers {
+  readonly traffic: PeerTraffic = { requests: 0, responses: 0, bytesSent: 0, bytesReceived: 0 };
   readonly #options: PeersOptions;
   readonly #nodes = new Map<number, Node>();
   /** Receives the bytes of all connections. */
@@ -143,8 +152,15 @@ export class Peers {
       apiKey: api.request.apiKey as ApiKey,
       minVersion: api.minVersion,
       deadlineMs: nowMs + timeoutMs,
-      encode: (writer, version) => codecOf(api.request).encode(writer, version, body),
+      encode: (writer, version) => {
+        const { position } = writer;
+        codecOf(api.request).encode(writer, version, body);
+        this.traffic.requests++;
+        this.traffic.bytesSent += writer.position - position;
+      },
       answer: (reader, version) => {
+        this.traffic.responses++;
+        this.traffic.bytesReceived += reader.remaining;
         const response = codecOf(api.response).decode(reader, version);
         if (response === null) return false;
         if (node?.link.heard?.(node.endpoint, request.apiKey, response)) node.connection?.noteDenial();

@@ -59,6 +59,11 @@ export class Consensus {
     return this.#roles.role.name;
   }
 
+  /** Whom this replica has voted for in its epoch, or `NO_NODE`. */
+  get votedId(): number {
+    return this.#replica.election.voted.id;
+  }
+
   get leadership(): Leadership {
     const { epoch, leaderId, highWatermark } = this.#replica;
     const { role } = this.#roles;

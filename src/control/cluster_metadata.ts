@@ -19,6 +19,7 @@ import type { PublishedOffset } from '../metadata/published_offset.ts';
 import { TaskFailure } from '../port/background.ts';
 import type { Log } from '../port/log.ts';
 import { ErrorCode } from '../protocol/errors.ts';
+import { counter, type CounterBlock } from '../shared-memory/counters.ts';
 import type { PartitionColumns, PartitionColumnsWriter } from '../shared-memory/partition_columns.ts';
 import type { LogDirs } from '../log-dirs/log_dirs.ts';
 import { ActiveController } from './active_controller.ts';
@@ -29,6 +30,7 @@ import { OwnVoter } from './quorum/own_voter.ts';
 import { CANNOT_STORE_VOTE } from './quorum/quorum_driver.ts';
 import { QuorumMember } from './quorum/quorum_member.ts';
 import { openMetadataLog } from './quorum/quorum_opening.ts';
+import { QuorumMeter } from './quorum/quorum_meter.ts';
 import type { QuorumRequests } from './quorum/quorum_requests.ts';
 import { VoterPlace } from './quorum/voter_place.ts';
 import type { LocalReplicas } from './logs/local_replicas.ts';
@@ -45,6 +47,7 @@ export interface ClusterMetadataOptions {
   readonly columns: PartitionColumns;
   readonly columnsWriter: PartitionColumnsWriter;
   readonly publishedOffset: PublishedOffset;
+  readonly counters: CounterBlock;
   /** Returns the addresses of this node's listeners for controllers. */
   readonly controllerEndpoints: () => readonly NamedEndpoint[];
   /** Called after the published offset moved. Wakes every thread that follows the metadata. */
@@ -87,6 +90,7 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
   #dueMs = Infinity;
   readonly #reports: LeaderReports;
   readonly #uncleanElections: UncleanElections;
+  readonly #meter: QuorumMeter;
 
   constructor(options: ClusterMetadataOptions) {
     this.#options = options;
@@ -95,6 +99,7 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
     const { disk, kernels } = ports;
     this.#reports = new LeaderReports(ports.log, config.nodeId);
     this.#uncleanElections = new UncleanElections(ports.log);
+    this.#meter = new QuorumMeter(options.counters, config.nodeId);
     this.#committedMetadata = new CommittedMetadata({
       disk,
       kernels,
@@ -224,6 +229,8 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
     this.#ownVoter!.tick(nowMs);
     this.#controller!.tick(nowMs);
     if (!member.hasNewStart) this.#snapshots!.tick(nowMs);
+    if (!member.hasNewStart) this.#options.publishedOffset.offer(this.log.start);
+    this.#meter.stepped(member, this.isActiveController, this.#options.ports.clock.monotonicMs());
     // `HistoryReports` has the better reason.
     const isExplained = member.consensus.disagreement !== null;
     if (this.#isKnown && member.hasOtherVoters && !member.isHandingOver && !isExplained) {
@@ -280,7 +287,7 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
     } else {
       const problem = metadata.advance(highWatermark);
       if (problem !== null) return this.#fail(problem);
-      this.#uncleanElections.report();
+      this.#options.counters.add(counter.uncleanElections, this.#uncleanElections.report());
     }
     this.#controller!.committed(highWatermark);
     if (this.kraftVersion > 0 && this.committedVoters !== null) this.#place!.check(this.committedVoters);
@@ -288,6 +295,7 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
   }
 
   #stepped(): void {
+    this.#meter.stepped(this.#member!, this.isActiveController, this.#options.ports.clock.monotonicMs());
     const { nextMs } = this;
     if (nextMs < this.#dueMs) this.changed();
     this.#dueMs = nextMs;

@@ -296,6 +296,7 @@ export class ControlThread implements ChannelHandler {
     memory.doorbell.disarm();
     memory.counters.add(counter.turns, 1);
     const drained = memory.drain(RING_BUDGET, this);
+    memory.counters.add(counter.ringMessages, drained);
     memory.notices.take(this.#noticed);
     if (this.#phase === 'awaiting quorum') this.#join(nowMs);
     // The registration has its own limits.

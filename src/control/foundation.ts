@@ -9,7 +9,7 @@ import { METADATA_QUORUM } from '../metadata/metadata_topic.ts';
 import { PartitionIndex } from '../metadata/partition_index.ts';
 import { PublishedOffset } from '../metadata/published_offset.ts';
 import { DiskError } from '../port/disk.ts';
-import { AuditLog } from '../security/audit_log.ts';
+import { auditCounts, AuditLog } from '../security/audit_log.ts';
 import { buildAuthorizer } from '../security/authorizer/acl_authorizer.ts';
 import type { Authorizer } from '../security/authorizer/authorizer.ts';
 import { ListenerPorts } from '../shard/shard_boot.ts';
@@ -81,7 +81,7 @@ export function layFoundation(ports: ControlPorts, config: NodeConfig): Foundati
   if (typeof membershipGroup === 'string') return membershipGroup;
   const quorums = new Map<QuorumGroup, QuorumRequests>([[METADATA_QUORUM, metadata]]);
   if (membershipGroup !== null) quorums.set(MEMBERSHIP_QUORUM, membershipGroup);
-  const audit = new AuditLog(ports.log, ports.clock);
+  const audit = new AuditLog(ports.log, ports.clock, auditCounts(config, parts.memory.ofControl));
   const authorizer = buildAuthorizer(config.authorizer, metadata.image.acls, audit, () => metadata.isKnown);
   return { ...parts, authorizer, membershipGroup, quorums };
 }
@@ -120,6 +120,7 @@ function buildMetadata(
     columns: ofControl.columns,
     columnsWriter: new PartitionColumnsWriter(shared.partitionColumns, shared.idLists, shared.geometry.partitionsMax),
     publishedOffset: new PublishedOffset(memory.publishedOffset),
+    counters: ofControl.counters,
     controllerEndpoints,
     advanced: () => ofControl.doorbell.ringOthers(),
   });

@@ -34,8 +34,11 @@ export class UncleanElections {
     elected.push(`node ${leader} for ${name}-${partition}`);
   }
 
-  /** Writes at most one line of each kind, however many partitions were changed. */
-  report(): void {
+  /**
+   * Writes at most one line of each kind, however many partitions were changed. Returns the number of new leaders that
+   * may lack records.
+   */
+  report(): number {
     const { length: lost } = this.#outOfSync;
     if (lost > 0) {
       this.#log.warn(
@@ -53,6 +56,7 @@ export class UncleanElections {
     }
     this.#outOfSync = [];
     this.#returned = [];
+    return lost;
   }
 }
 

@@ -1,7 +1,7 @@
 import type { HttpHost, HttpPart } from './http_part.ts';
-import { threadSamples } from './samples/threads.ts';
+import { nodeSamples } from './samples/node_samples.ts';
 
 /** Builds every part of the HTTP side. Their metrics appear in this order. */
 export function buildParts(host: HttpHost): readonly HttpPart[] {
-  return [threadSamples(host)];
+  return [nodeSamples(host)];
 }

@@ -221,11 +221,7 @@ export class LogReader {
   /** Returns the size of all segments of a log, or null if the owner has changed the log since the snapshot. */
   logBytes(row: RowSnapshot): number | null {
     const { segmentLists, table } = this.#options;
-    let bytes = row.segmentCount === 0 ? 0 : row.activeSegmentBytes;
-    for (let index = 0; index + 1 < row.segmentCount; index++) {
-      segmentLists.read(row, index, this.#entry);
-      bytes += this.#entry.bytes;
-    }
+    const bytes = segmentLists.logBytes(row);
     return table.hasSameSegments(row) ? bytes : null;
   }
 

@@ -26,7 +26,8 @@ export class MetadataFollower {
   /**
    * See `ImageReader` for the other parameters.
    *
-   * @param thread null for a reader that control does not wait for before it removes files
+   * @param thread null for a reader that control does not wait for before it removes files. If it misses one, it
+   *   continues with the newest snapshot.
    */
   constructor(
     disk: Disk,
@@ -65,12 +66,17 @@ export class MetadataFollower {
   /** Applies all committed records. Returns null, or the reason why the shard must stop. */
   catchUp(changes: MetadataChanges): string | null {
     const { version } = this.#publishedOffset;
+    // It is read first, so that it is not above the committed end.
+    const newest = this.#thread === null ? this.#publishedOffset.newestStart() : null;
     const published = this.#publishedOffset.published();
     // Control is storing the published offset at this moment. It wakes the shard afterwards.
     if (published === null) return null;
     const { announcement, committed, start } = published;
     if (start !== null) {
-      const problem = this.#follow(announcement, start, changes) ?? this.#reader.readTo(committed, changes);
+      let problem = this.#follow(announcement, start, changes) ?? this.#reader.readTo(committed, changes);
+      if (problem !== null && (newest?.snapshot?.endOffset ?? -1) >= this.endOffset) {
+        problem = this.#reader.startFrom(newest!, changes) ?? this.#reader.readTo(committed, changes);
+      }
       if (problem !== null) return this.#publishedOffset.announcement === announcement ? problem : null;
       if (this.#thread !== null) this.#publishedOffset.applied(this.#thread, committed);
     }

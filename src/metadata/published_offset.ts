@@ -23,6 +23,8 @@ import type { MetadataPosition } from './metadata_reader.ts';
  * | 7, 8 | base offset of the segment with the first record after the snapshot, low and high half |
  * | 9, 10 | byte position of that record in its segment, low and high half |
  * | 11 | 1 while control applies records that it has not published yet |
+ * | 12 | version of words 13 to 19; odd while control is storing, 0 before the first time |
+ * | 13 to 19 | the newest start, like words 4 to 10, for a reader whose files control may have removed |
  * | 32 × thread | version of the words of that shard; odd while the shard is storing |
  * | 32 × thread + 1, + 2 | offset after the last record that the shard has applied, low and high half |
  *
@@ -33,11 +35,15 @@ const STRIDE_WORDS = 32;
 const CONTROL = 0;
 const OFFSET = 1;
 const ANNOUNCEMENT = 3;
-const SNAPSHOT_END = 4;
-const SNAPSHOT_EPOCH = 6;
-const SEGMENT_BASE = 7;
-const SEGMENT_POSITION = 9;
+const ANNOUNCED_START = 4;
 const APPLYING = 11;
+const NEWEST_VERSION = 12;
+const NEWEST_START = 13;
+/** The words of a start, from its first one. */
+const SNAPSHOT_END = 0;
+const SNAPSHOT_EPOCH = 2;
+const SEGMENT_BASE = 3;
+const SEGMENT_POSITION = 5;
 
 /** What control has published about the metadata log. */
 export interface PublishedMetadata {
@@ -56,6 +62,7 @@ export function publishedOffsetBytes(shards: number): number {
 
 export class PublishedOffset {
   readonly #words: Int32Array<SharedArrayBuffer>;
+  #offered: MetadataPosition | null = null;
 
   constructor(memory: SharedArrayBuffer) {
     this.#words = new Int32Array(memory);
@@ -89,14 +96,11 @@ export class PublishedOffset {
    * Called by control only, after it has written all shared memory that the snapshot and the records up to `committed`
    * refer to.
    */
-  announce({ snapshot, segmentBaseOffset, segmentPosition }: MetadataPosition, committed: number): void {
+  announce(start: MetadataPosition, committed: number): void {
     const words = this.#words;
     this.#store(CONTROL, (version) => {
       Atomics.store(words, ANNOUNCEMENT, version);
-      storeHalves(words, SNAPSHOT_END, snapshot?.endOffset ?? -1);
-      Atomics.store(words, SNAPSHOT_EPOCH, snapshot?.epoch ?? -1);
-      storeHalves(words, SEGMENT_BASE, segmentBaseOffset);
-      storeHalves(words, SEGMENT_POSITION, segmentPosition);
+      this.#storeStart(ANNOUNCED_START, start);
       storeHalves(words, OFFSET, committed);
     });
     Atomics.store(words, APPLYING, 0);
@@ -129,14 +133,40 @@ export class PublishedOffset {
     const before = Atomics.load(words, CONTROL);
     const committed = loadHalves(words, OFFSET);
     const { announcement } = this;
-    const endOffset = loadHalves(words, SNAPSHOT_END);
-    const epoch = Atomics.load(words, SNAPSHOT_EPOCH);
-    const segmentBaseOffset = loadHalves(words, SEGMENT_BASE);
-    const segmentPosition = loadHalves(words, SEGMENT_POSITION);
+    const start = this.#loadStart(ANNOUNCED_START);
     if ((before & 1) !== 0 || Atomics.load(words, CONTROL) !== before) return null;
-    const snapshot = endOffset < 0 ? null : { endOffset, epoch };
-    const start = announcement === 0 ? null : { snapshot, segmentBaseOffset, segmentPosition };
-    return { committed, announcement, start };
+    return { committed, announcement, start: announcement === 0 ? null : start };
+  }
+
+  /** Stores the newest start, whose snapshot is not above the committed end. Called by control only. */
+  offer(start: MetadataPosition): void {
+    if (start !== this.#offered) this.#store(NEWEST_VERSION, () => this.#storeStart(NEWEST_START, start));
+    this.#offered = start;
+  }
+
+  /** Returns the start that was offered last. Null before the first one, and while control is storing. */
+  newestStart(): MetadataPosition | null {
+    const before = Atomics.load(this.#words, NEWEST_VERSION);
+    const start = this.#loadStart(NEWEST_START);
+    return before === 0 || (before & 1) !== 0 || Atomics.load(this.#words, NEWEST_VERSION) !== before ? null : start;
+  }
+
+  #storeStart(at: number, { snapshot, segmentBaseOffset, segmentPosition }: MetadataPosition): void {
+    const words = this.#words;
+    storeHalves(words, at + SNAPSHOT_END, snapshot?.endOffset ?? -1);
+    Atomics.store(words, at + SNAPSHOT_EPOCH, snapshot?.epoch ?? -1);
+    storeHalves(words, at + SEGMENT_BASE, segmentBaseOffset);
+    storeHalves(words, at + SEGMENT_POSITION, segmentPosition);
+  }
+
+  #loadStart(at: number): MetadataPosition {
+    const words = this.#words;
+    const endOffset = loadHalves(words, at + SNAPSHOT_END);
+    return {
+      snapshot: endOffset < 0 ? null : { endOffset, epoch: Atomics.load(words, at + SNAPSHOT_EPOCH) },
+      segmentBaseOffset: loadHalves(words, at + SEGMENT_BASE),
+      segmentPosition: loadHalves(words, at + SEGMENT_POSITION),
+    };
   }
 
   /** Stores the position of a shard, which will not read below `offset` again. Called by that shard only. */

@@ -1,20 +1,36 @@
 import { assert } from '../base/assert.ts';
-import { ByteWriter, type EncodeText } from '../base/bytes.ts';
+import type { EncodeText } from '../base/bytes.ts';
 import type { Metric } from './metric.ts';
 
 type LabelValue = string | number;
 
-/** Writes one scrape in the text format of Prometheus. The samples of a metric follow its `begin`, without a break. */
+/**
+ * Writes one scrape in the text format of Prometheus. The samples of a metric follow its `begin`, without a break.
+ *
+ * A scrape can have hundreds of thousands of lines, so no string is built for a line. The name and the first labels are
+ * copied from the line before, as far as they are the same.
+ */
 export class Exposition {
-  readonly #writer: ByteWriter;
+  readonly #encodeText: EncodeText;
   readonly #showsPrivate: boolean;
   readonly #chunks: Uint8Array[] = [];
+  /** The present chunk, and the end of what is written in it. */
+  #bytes = new Uint8Array(0);
+  #end = 0;
+  /** Where the part of the chunk begins that has not been handed out. */
+  #start = 0;
   /** Null while the present metric is hidden. */
   #metric: Metric | null = null;
+  /** The line before: its start in the chunk, its suffix, and its label values. The suffix is null if there is no such line. */
+  #lineStart = 0;
+  #lineSuffix: string | null = null;
+  #lineValues: readonly LabelValue[] = [];
+  /** Length of that line up to each label, and last up to the end of its labels. */
+  readonly #lengths: number[] = [];
 
   /** @param showsPrivate whether the reader may see the names of topics, groups and users */
   constructor(encodeText: EncodeText, showsPrivate: boolean) {
-    this.#writer = new ByteWriter(encodeText, 2 * CHUNK_BYTES);
+    this.#encodeText = encodeText;
     this.#showsPrivate = showsPrivate;
   }
 
@@ -23,7 +39,10 @@ export class Exposition {
     const { name, type, help, labels } = metric;
     this.#metric = this.#showsPrivate || !labels.some(({ isPrivate }) => isPrivate) ? metric : null;
     if (this.#metric === null) return false;
-    this.#text(`# HELP ${name} ${help.replaceAll('\\', '\\\\').replaceAll('\n', '\\n')}\n# TYPE ${name} ${type}\n`);
+    const text = `# HELP ${name} ${help.replaceAll('\\', '\\\\').replaceAll('\n', '\\n')}\n# TYPE ${name} ${type}\n`;
+    this.#reserve(BYTES_PER_CHARACTER_MAX * text.length);
+    this.#encoded(text);
+    this.#lineSuffix = null;
     return true;
   }
 
@@ -54,7 +73,7 @@ export class Exposition {
 
   /** Returns what was written since the last call. */
   take(): Uint8Array[] {
-    this.#endChunk();
+    this.#handOut();
     return this.#chunks.splice(0);
   }
 
@@ -62,24 +81,107 @@ export class Exposition {
     if (this.#metric === null) return;
     const { name, labels } = this.#metric;
     assert(values.length === labels.length, 'a sample has a value for each label');
-    const pairs = labels.map((label, index) => `${label.name}="${escaped(values[index]!)}"`);
-    if (upperBound !== null) pairs.push(`le="${numberText(upperBound)}"`);
-    this.#text(`${name}${suffix}${pairs.length === 0 ? '' : `{${pairs.join()}}`} ${numberText(value)}\n`);
+    let characters = name.length;
+    for (let index = 0; index < values.length; index++) {
+      const text = values[index]!;
+      characters += labels[index]!.name.length + NUMBER_BYTES_MAX + (typeof text === 'string' ? text.length : 0);
+    }
+    this.#reserve(BYTES_PER_CHARACTER_MAX * (characters + NUMBER_BYTES_MAX));
+    this.#nameAndLabels(this.#metric, suffix, values);
+    if (upperBound !== null) {
+      this.#ascii(values.length === 0 ? '{le="' : ',le="');
+      this.#number(upperBound);
+      this.#bytes[this.#end++] = QUOTE;
+    }
+    if (upperBound !== null || values.length > 0) this.#bytes[this.#end++] = CLOSING_BRACE;
+    this.#bytes[this.#end++] = SPACE;
+    this.#number(value);
+    this.#bytes[this.#end++] = LINE_END;
   }
 
-  #text(text: string): void {
-    this.#writer.raw(this.#writer.encodeText(text));
-    if (this.#writer.position >= CHUNK_BYTES) this.#endChunk();
+  #nameAndLabels({ name, labels }: Metric, suffix: string, values: readonly LabelValue[]): void {
+    const bytes = this.#bytes;
+    const lengths = this.#lengths;
+    const start = this.#end;
+    let index = 0;
+    if (suffix === this.#lineSuffix) {
+      while (index < values.length && values[index] === this.#lineValues[index]) index++;
+      bytes.copyWithin(start, this.#lineStart, this.#lineStart + lengths[index]!);
+      this.#end += lengths[index]!;
+    } else {
+      this.#ascii(name);
+      this.#ascii(suffix);
+      lengths[0] = this.#end - start;
+    }
+    for (; index < values.length; index++) {
+      const value = values[index]!;
+      bytes[this.#end++] = index === 0 ? OPENING_BRACE : COMMA;
+      this.#ascii(labels[index]!.name);
+      bytes[this.#end++] = EQUALS;
+      bytes[this.#end++] = QUOTE;
+      if (typeof value === 'number') this.#number(value);
+      else this.#labelText(value);
+      bytes[this.#end++] = QUOTE;
+      lengths[index + 1] = this.#end - start;
+    }
+    this.#lineStart = start;
+    this.#lineSuffix = suffix;
+    this.#lineValues = values;
   }
 
-  #endChunk(): void {
-    if (this.#writer.position > 0) this.#chunks.push(this.#writer.copyWritten());
-    this.#writer.clear();
+  #labelText(text: string): void {
+    const bytes = this.#bytes;
+    const start = this.#end;
+    for (let index = 0; index < text.length; index++) {
+      const code = text.charCodeAt(index);
+      if (code > 0x7f || code === QUOTE || code === BACKSLASH || code === LINE_END) return this.#encoded(escaped(text));
+      bytes[start + index] = code;
+    }
+    this.#end += text.length;
+  }
+
+  #number(value: number): void {
+    if (value !== (value | 0) || value < 0) return this.#ascii(numberText(value));
+    let at = ++this.#end;
+    for (let power = 10; power <= value; power *= 10) at = ++this.#end;
+    let rest = value | 0;
+    do {
+      this.#bytes[--at] = ZERO + (rest % 10);
+      rest = (rest / 10) | 0;
+    } while (rest > 0);
+  }
+
+  #ascii(text: string): void {
+    const bytes = this.#bytes;
+    const start = this.#end;
+    for (let index = 0; index < text.length; index++) bytes[start + index] = text.charCodeAt(index);
+    this.#end += text.length;
+  }
+
+  #encoded(text: string): void {
+    const bytes = this.#encodeText(text);
+    this.#bytes.set(bytes, this.#end);
+    this.#end += bytes.length;
+  }
+
+  /** Makes sure that the next bytes fit into the present chunk. */
+  #reserve(bytes: number): void {
+    if (this.#end + bytes <= this.#bytes.length) return;
+    this.#handOut();
+    this.#bytes = new Uint8Array(Math.max(CHUNK_BYTES, bytes));
+    this.#start = this.#end = 0;
+  }
+
+  /** The receiver owns what it gets, so the next line copies nothing from there. */
+  #handOut(): void {
+    if (this.#end > this.#start) this.#chunks.push(this.#bytes.subarray(this.#start, this.#end));
+    this.#start = this.#end;
+    this.#lineSuffix = null;
   }
 }
 
-function escaped(value: LabelValue): string {
-  return String(value).replace(/["\\\n]/g, (character) => (character === '\n' ? '\\n' : `\\${character}`));
+function escaped(text: string): string {
+  return text.replace(/["\\\n]/g, (character) => (character === '\n' ? '\\n' : `\\${character}`));
 }
 
 function numberText(value: number): string {
@@ -87,3 +189,16 @@ function numberText(value: number): string {
 }
 
 const CHUNK_BYTES = 64 * 1024;
+/** In UTF-8, for one unit of UTF-16. An escaped character takes two. */
+const BYTES_PER_CHARACTER_MAX = 3;
+/** With the punctuation around it. */
+const NUMBER_BYTES_MAX = 32;
+const LINE_END = 0x0a;
+const SPACE = 0x20;
+const QUOTE = 0x22;
+const COMMA = 0x2c;
+const ZERO = 0x30;
+const EQUALS = 0x3d;
+const BACKSLASH = 0x5c;
+const OPENING_BRACE = 0x7b;
+const CLOSING_BRACE = 0x7d;

@@ -70,7 +70,11 @@ export const STORAGE_METRICS = {
     '1 while the log directory refuses appends for lack of space, else 0.',
     DIRECTORY,
   ),
-  volumeBytes: gauge('millrace_log_directory_size_bytes', 'Size of the volume of the log directory.', DIRECTORY),
+  volumeBytes: gauge(
+    'millrace_log_directory_size_bytes',
+    'Size of the volume of the log directory. It is not measured if millrace.disk.brake.percent is 100.',
+    DIRECTORY,
+  ),
   freeBytes: gauge('millrace_log_directory_free_bytes', 'Bytes of that volume that the node may still use.', DIRECTORY),
   compactions: counter('millrace_compactions_total', 'Times that a log was compacted.'),
   compactedBytes: counter('millrace_compaction_read_bytes_total', 'Bytes that these logs had before their compaction.'),

@@ -36,20 +36,23 @@ export const CLIENT_METRICS = {
   refused: counter('millrace_connections_refused_total', 'Connections that were closed at once because of a limit.'),
   logins: counter(
     'kafka_server_socket_server_metrics_successful_authentication_total',
-    'Logins that have succeeded.',
+    'Logins by SASL that have succeeded, or TLS handshakes on a listener without SASL.',
     LISTENER,
   ),
   loginsFailed: counter(
     'kafka_server_socket_server_metrics_failed_authentication_total',
-    'Logins that have failed.',
+    'Logins and TLS handshakes that have failed.',
     LISTENER,
   ),
-  denied: counter('millrace_authorization_denials_total', 'Operations that the authorizer has denied.'),
+  denied: counter(
+    'millrace_authorization_denials_total',
+    'Operations that the authorizer has denied. The audit log names them.',
+  ),
   throttles: counter('millrace_throttles_total', 'Times that a client was told or made to wait.', QUOTA),
   throttledTime: counter('millrace_throttle_seconds_total', 'Sum of these waits.', QUOTA),
   certificateExpiry: gauge(
     'millrace_certificate_expiry_timestamp_seconds',
-    'When the first certificate in the chain of a listener expires, in seconds since 1970.',
+    'When the first of the certificates that the listener presents expires, in seconds since 1970.',
     LISTENER,
   ),
 };

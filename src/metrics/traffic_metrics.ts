@@ -3,13 +3,16 @@ import { counter, TOPIC } from './metric.ts';
 const ofTopic = (name: string, help: string) => counter(`kafka_server_brokertopicmetrics_${name}_total`, help, TOPIC);
 
 /** A topic has series from its first use on this node until its deletion. */
-export const TOPIC_TRAFFIC_METRICS = {
+const TOPIC_TRAFFIC_METRICS = {
   recordsIn: ofTopic('messagesin', 'Records that this node has appended as a leader, without transaction markers.'),
   bytesIn: ofTopic('bytesin', 'Bytes of the batches that this node has appended as a leader.'),
   bytesOut: ofTopic('bytesout', 'Bytes of the batches that consumers have fetched.'),
   replicationBytesOut: ofTopic('replicationbytesout', 'Bytes of the batches that followers have fetched.'),
-  produces: ofTopic('totalproducerequests', 'Produce requests, counted once for each partition.'),
-  producesFailed: ofTopic('failedproducerequests', 'Partitions of Produce requests that got an error.'),
+  produces: ofTopic(
+    'totalproducerequests',
+    'Produce requests and appends of coordinators, counted once for each partition.',
+  ),
+  producesFailed: ofTopic('failedproducerequests', 'Those of them whose batch was rejected before its append.'),
   fetches: ofTopic('totalfetchrequests', 'Partitions in responses to Fetch requests.'),
   fetchesFailed: ofTopic('failedfetchrequests', 'Partitions of Fetch requests that got an error.'),
 };

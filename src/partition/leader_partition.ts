@@ -231,6 +231,8 @@ export class LeaderPartition implements IsrProposer {
    * Appends one partition's records of a Produce request, `memory.bytes[start, end)`. If they are rejected, `sink` gets
    * the answer at once; otherwise during `commit` or later. The bytes are changed in place and must stay until then.
    * The caller has done `BatchUnpacking` if the batch needs it.
+   *
+   * Returns the number of staged records, which is 0 for a duplicate, or -1 for a rejection.
    */
   append(
     memory: BatchMemory,
@@ -242,19 +244,23 @@ export class LeaderPartition implements IsrProposer {
     sink: AppendSink,
     ref: number,
     at: number,
-  ): void {
+  ): number {
     const { logStartOffset, config } = this.log;
     const rejection = this.#rejection(acks);
-    if (rejection !== ErrorCode.NONE) return sink.appended(ref, at, rejection, -1, -1, logStartOffset, -1);
+    if (rejection !== ErrorCode.NONE) return rejected(sink, ref, at, rejection, logStartOffset, -1);
     const { validation } = this.#tools;
     const flaw = validation.check(memory, start, end, this.#config, config.segmentBytes, wallMs);
     if (flaw !== ErrorCode.NONE) {
-      return sink.appended(ref, at, flaw, -1, -1, logStartOffset, this.#leaveRecordErrors(memory, start));
+      return rejected(sink, ref, at, flaw, logStartOffset, this.#leaveRecordErrors(memory, start));
     }
     const verdict = origin === FROM_COORDINATOR ? ErrorCode.NONE : this.#checkProducer(memory.view, start, origin);
-    if (verdict === ErrorCode.DUPLICATE_SEQUENCE_NUMBER) return this.#answerAsOriginal(acks, sink, ref, at);
-    if (verdict !== ErrorCode.NONE) return sink.appended(ref, at, verdict, -1, -1, logStartOffset, -1);
+    if (verdict === ErrorCode.DUPLICATE_SEQUENCE_NUMBER) {
+      this.#answerAsOriginal(acks, sink, ref, at);
+      return 0;
+    }
+    if (verdict !== ErrorCode.NONE) return rejected(sink, ref, at, verdict, logStartOffset, -1);
     this.#stage(memory, start, validation.facts.end, acks, wallMs, sink, ref, at);
+    return validation.facts.lastOffsetDelta + 1;
   }
 
   #checkProducer(view: DataView, start: number, origin: AppendOrigin): ErrorCode {
@@ -576,3 +582,8 @@ export class LeaderPartition implements IsrProposer {
 
 /** Value of `offset` in DeleteRecords that means the high watermark. */
 const UP_TO_WATERMARK = -1;
+
+function rejected(sink: AppendSink, ref: number, at: number, error: number, logStart: number, errorsAt: number): -1 {
+  sink.appended(ref, at, error, -1, -1, logStart, errorsAt);
+  return -1;
+}

@@ -81,6 +81,11 @@ export interface ListenerEvents {
    * libuv closes the connection itself.
    */
   failed(code: string, message: string): void;
+  /**
+   * Tells the wall time at which the first of the listener's own certificates expires: when it opens, and whenever it takes
+   * other ones. Unlike the other callbacks, this one may come within a call of the port.
+   */
+  expires?(expiresMs: number): void;
   closed(): void;
 }
 

@@ -40,11 +40,13 @@ import type { LeaderAppends } from './replicas/leader_appends.ts';
 import type { ParkedFetches } from './parked_fetches.ts';
 import { RequestMemory } from './request_memory.ts';
 import type { RequestPool } from './request_pool.ts';
+import type { RequestTiming } from './request_timing.ts';
 import { SteppedRequests } from './stepped_requests.ts';
 
 export interface RequestsOptions extends HostView {
   readonly quotas: ClientQuotas;
   readonly timer: WorkTimer;
+  readonly timing: RequestTiming;
   readonly thread: number;
   readonly arena: Arena;
   readonly diskThrottles: DiskThrottles;
@@ -88,6 +90,8 @@ export class Requests implements ApiHost, AppendSink {
   readonly verifier: HostView['verifier'];
   readonly producerIds: HostView['producerIds'];
   readonly markerCounts: HostView['markerCounts'];
+  readonly counters: HostView['counters'];
+  readonly traffic: HostView['traffic'];
   readonly transactionConfig: HostView['transactionConfig'];
   readonly fetchSessions: FetchSessions;
   readonly logDirectories: readonly LogDirectoryView[];
@@ -131,6 +135,8 @@ export class Requests implements ApiHost, AppendSink {
     this.verifier = options.verifier;
     this.producerIds = options.producerIds;
     this.markerCounts = options.markerCounts;
+    this.counters = options.counters;
+    this.traffic = options.traffic;
     this.transactionConfig = options.transactionConfig;
     this.fetchSessions = options.fetchSessions;
     this.logDirectories = options.logDirectories;
@@ -165,6 +171,8 @@ export class Requests implements ApiHost, AppendSink {
     assert(!request.done, 'a request is answered once');
     request.done = true;
     if (request.account !== null) this.quotas.complete(request, this);
+    // Only the replicas of a quorum fetch without a plan.
+    request.isFollowerFetch = request.apiKey === ApiKey.Fetch && (request.fetch?.replicaId ?? 0) >= 0;
     // A fetch with a plan has written its own frame size, which includes its pieces.
     if (request.fetch !== null) this.handlers.fetch.forget(request);
     else if (!request.silent && request.response.position > 0) endFrame(request.response, 0);
@@ -438,6 +446,7 @@ export class Requests implements ApiHost, AppendSink {
   /** Removes the connection's oldest request, whose response was sent. */
   retire(connection: Connection): void {
     const request = connection.oldest!;
+    if (connection.isOpen && !request.closes) this.#options.timing.sent(request, connection.id, this.nowMs);
     connection.shift();
     if (request.parts > 0) request.isAbandoned = true;
     else this.#recycle(request);

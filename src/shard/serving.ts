@@ -12,7 +12,7 @@ import type { NodeConfig } from '../config/node_config.ts';
 import type { MetadataImage } from '../metadata/metadata_image.ts';
 import type { TopicPartitions, TransactionVerifier } from '../partition/transaction_verifier.ts';
 import type { ShardPorts } from '../port/shard_ports.ts';
-import { AuditLog } from '../security/audit_log.ts';
+import { auditCounts, AuditLog } from '../security/audit_log.ts';
 import { buildAuthorizer } from '../security/authorizer/acl_authorizer.ts';
 import { tokenHmacs } from '../security/delegation_token.ts';
 import { meterContext } from '../security/quotas/quota_meter.ts';
@@ -25,6 +25,7 @@ import { logDirectoryViews } from './node_view.ts';
 import { ParkedFetches } from './parked_fetches.ts';
 import type { ShardReplicas } from './replicas/shard_replicas.ts';
 import { RequestPool } from './request_pool.ts';
+import { RequestTiming } from './request_timing.ts';
 import { Requests } from './requests.ts';
 
 /** The part of a shard that serves requests. It takes their frames from the network, and their records to the replicas. */
@@ -68,7 +69,7 @@ export function buildServing(options: ServingOptions, network: ShardNetwork, rep
       : new RemoteAppends(channel, { bytes: memory.arenaBytes[peer - 1]!, view: memory.arenaViews[peer - 1]! }),
   );
   const sessionShare = shareOfShard(config.network.fetchSessionsMax, config.shards, thread - 1);
-  const audit = new AuditLog(log, clock);
+  const audit = new AuditLog(log, clock, auditCounts(config, memory));
   // Control publishes no metadata before it has caught up with the leader.
   const authorizer = buildAuthorizer(config.authorizer, image.acls, audit, () => node.metadataEndOffset() > 0);
   const requests = new Requests({
@@ -96,6 +97,9 @@ export function buildServing(options: ServingOptions, network: ShardNetwork, rep
     verifier: withTopicIds(options.verifier, image),
     producerIds: options.producerIds,
     markerCounts: memory.markerCounts,
+    counters,
+    traffic: replicas.traffic,
+    timing: new RequestTiming(memory.requestTimes, thread, clock),
     transactionConfig: config.transactions,
     wakeUnlessInTurn,
     fetchSessions: new FetchSessions(sessionShare, ports.entropy),

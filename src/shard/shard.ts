@@ -285,6 +285,7 @@ export class Shard implements ChannelHandler {
     counters.add(counter.wakeupsSent, doorbell.notified - this.#counted.notified);
     counters.add(counter.framesMoved, arena.movedFrames - this.#counted.moved);
     counters.add(counter.rowRetries, table.retries - this.#counted.retries);
+    counters.set(counter.arenaUsedBytes, arena.usedBytes);
     this.#counted.notified = doorbell.notified;
     this.#counted.moved = arena.movedFrames;
     this.#counted.retries = table.retries;

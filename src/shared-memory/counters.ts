@@ -40,6 +40,48 @@ export const counterNames = [
   'isrChangesRefused',
   'connectionsHandedOver',
   'connectionsTakenOver',
+  'operationsDenied',
+  'uncleanElections',
+  // See `THROTTLE_COUNTERS`.
+  'produceThrottles',
+  'produceThrottleMs',
+  'fetchThrottles',
+  'fetchThrottleMs',
+  'requestThrottles',
+  'requestThrottleMs',
+  'mutationThrottles',
+  'mutationThrottleMs',
+  'connectionThrottles',
+  'connectionThrottleMs',
+  'diskThrottles',
+  'diskThrottleMs',
+  // See `QuorumMeter`.
+  'quorumState',
+  'quorumLeader',
+  'quorumVote',
+  'quorumEpoch',
+  'quorumVoters',
+  'quorumHighWatermark',
+  'quorumEndOffset',
+  'quorumRequests',
+  'quorumResponses',
+  'quorumBytesSent',
+  'quorumBytesReceived',
+  'quorumAppended',
+  'quorumFetched',
+  'quorumCommits',
+  'quorumCommitMs',
+  'isActiveController',
+  // See `Vitals`. They were measured at the monotonic time `vitalsAtMs`.
+  'busyMs',
+  'lagMs',
+  'collectingMs',
+  'heapUsedBytes',
+  'heapTotalBytes',
+  'heapLimitBytes',
+  'externalBytes',
+  'vitalsAtMs',
+  'arenaUsedBytes',
 ] as const;
 
 const histogramNames = [
@@ -85,6 +127,11 @@ export class CounterBlock {
   /** `index` is one of the values of `counter`. */
   add(index: number, amount: number): void {
     this.#slots[index] = (this.#slots[index] as number) + amount;
+  }
+
+  /** For the slots that hold a present value instead of a count. */
+  set(index: number, value: number): void {
+    this.#slots[index] = value;
   }
 
   /**

@@ -1,3 +1,4 @@
+import type { DiskSpace } from '../port/disk.ts';
 import { logDirectoryLineWords } from './log_directory_states.ts';
 
 /**
@@ -8,12 +9,14 @@ import { logDirectoryLineWords } from './log_directory_states.ts';
  * | --- | --- | --- |
  * | 1 | allowed bytes per millisecond; 0: no limit | control |
  * | 2 | time until which written bytes use up the rate, in wrapping milliseconds | anyone, by compare and exchange |
+ * | 4 to 7 | size of the volume and its usable bytes, as 64-bit floats, for metrics; 0 until they are known | control |
  *
  * Bytes are always accepted. Their producer is throttled afterwards, for as long as the allowed rate needs to make up
  * for them and for everything charged before them. The delay is limited to `throttleMsMax`.
  */
 const rateWord = 1;
 const paidUntilWord = 2;
+const spaceWord = 4;
 
 /**
  * Short enough that a producer with five requests in flight gets all answers within its `request.timeout.ms` of 30 s.
@@ -22,10 +25,25 @@ export const throttleMsMax = 5000;
 
 export class DiskThrottles {
   readonly #words: Int32Array<SharedArrayBuffer>;
+  readonly #floats: Float64Array<SharedArrayBuffer>;
 
   /** `memory` is the memory of `LogDirectoryStates`. */
   constructor(memory: SharedArrayBuffer) {
     this.#words = new Int32Array(memory);
+    this.#floats = new Float64Array(memory);
+  }
+
+  /** Control only. */
+  noteSpace(directory: number, { totalBytes, usableBytes }: DiskSpace): void {
+    const at = (indexOf(directory) + spaceWord) / 2;
+    this.#floats[at + 1] = usableBytes;
+    this.#floats[at] = totalBytes;
+  }
+
+  /** Returns what control has noted last, or null. */
+  spaceOf(directory: number): DiskSpace | null {
+    const at = (indexOf(directory) + spaceWord) / 2;
+    return this.#floats[at] === 0 ? null : { totalBytes: this.#floats[at]!, usableBytes: this.#floats[at + 1]! };
   }
 
   /** Sets the allowed rate; 0 removes the limit. Control only. */

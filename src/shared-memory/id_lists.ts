@@ -56,6 +56,10 @@ export class IdListReader {
     for (let index = 0; index < ids.length; index++) ids[index] = Atomics.load(words, place + 1 + index);
   }
 
+  lengthOf(place: number): number {
+    return place === EMPTY_LIST ? 0 : Atomics.load(this.#words, place);
+  }
+
   /** Returns the first id of the list at `place`, or −1 if the list is empty. */
   firstOf(place: number): number {
     return place === EMPTY_LIST || place + 1 >= this.#words.length ? -1 : Atomics.load(this.#words, place + 1);

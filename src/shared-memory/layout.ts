@@ -4,6 +4,7 @@ import { limitsBytes } from './connection_limits.ts';
 import { counterBlockBytes } from './counters.ts';
 import { doorbellStride } from './doorbell.ts';
 import { indexTailStride } from './index_tail.ts';
+import { listenerFactsBytes } from './listener_facts.ts';
 import { logDirectoryStatesBytes } from './log_directory_states.ts';
 import { noticesBytes } from './notices.ts';
 import { followerBlockBytes } from './follower_table.ts';
@@ -13,10 +14,12 @@ import { markerCountsBytes } from './marker_counts.ts';
 import { quotaBucketsBytes } from './quota_buckets.ts';
 import { replicationRatesBytes } from './replication_rates.ts';
 import { requestCountBlockBytes } from './request_counts.ts';
+import { requestTimesBytes } from './request_times.ts';
 import { ringPayloadMaxOf, ringStride } from './ring.ts';
 import { stageStride } from './stages.ts';
 import { stopFlagBytes } from './stop_flag.ts';
 import { tokenBucketStride } from './token_buckets.ts';
+import { topicTrafficBytes } from './topic_traffic.ts';
 
 /**
  * Sizes of all shared structures. Each structure is allocated at its maximum size at startup, because pages that nobody
@@ -77,6 +80,8 @@ export interface SharedGeometry {
  * | markerCounts | how many markers of transactions the leaders have got | marker_counts.ts |
  * | replicationRates | how fast throttled partitions are replicated | replication_rates.ts |
  * | counters, requestCounts | one block per thread | counters.ts, request_counts.ts |
+ * | requestTimes, topicTraffic | one block per shard | request_times.ts, topic_traffic.ts |
+ * | listenerFacts | logins and certificates of each listener | listener_facts.ts |
  */
 export interface SharedMemory {
   readonly geometry: SharedGeometry;
@@ -100,6 +105,9 @@ export interface SharedMemory {
   readonly replicationRates: SharedArrayBuffer;
   readonly counters: SharedArrayBuffer;
   readonly requestCounts: SharedArrayBuffer;
+  readonly requestTimes: SharedArrayBuffer;
+  readonly topicTraffic: readonly SharedArrayBuffer[];
+  readonly listenerFacts: SharedArrayBuffer;
 }
 
 /** The waiting bits of a row are two 32-bit words, one bit per thread. */
@@ -165,5 +173,8 @@ export function allocateSharedMemory(
     replicationRates: shared(replicationRatesBytes),
     counters: shared(threads * counterBlockBytes),
     requestCounts: shared(threads * requestCountBlockBytes),
+    requestTimes: shared(requestTimesBytes(geometry.shards)),
+    topicTraffic: eachShard(topicTrafficBytes(geometry.logsMax)),
+    listenerFacts: shared(listenerFactsBytes(geometry.listenersMax)),
   };
 }

@@ -117,6 +117,16 @@ export class PartitionState implements PartitionValues {
   }
 }
 
+/** The leader and the first replica of a partition, and the lengths of its lists. The object is reused. */
+export class ReplicaNumbers {
+  leader = -1;
+  preferred = -1;
+  replicas = 0;
+  inSync = 0;
+  adding = 0;
+  removing = 0;
+}
+
 /** An assertion fails after this many attempts, because a reader cannot be overtaken by a publication each time. */
 const readingsMax = 1_000_000;
 
@@ -182,6 +192,26 @@ export class PartitionColumns {
   /** Copies the replicas of the partition at `slot` into an array that is used again. */
   readReplicas(slot: number, into: number[]): void {
     this.#readHalf(slot, (half) => this.#lists.copyInto(Atomics.load(this.#words, half + replicasWord), into));
+  }
+
+  /** Reads the numbers of a partition without copying a list. Returns false if `slot` does not have that partition. */
+  readNumbers(slot: number, topicIdWords: Int32Array, partition: number, into: ReplicaNumbers): boolean {
+    const words = this.#words;
+    const lists = this.#lists;
+    return this.#readHalf(slot, (half) => {
+      if (Atomics.load(words, half + partitionWord) !== partition + 1) return false;
+      for (let word = 0; word < 4; word++) {
+        if (Atomics.load(words, half + identityWord + word) !== topicIdWords[word]) return false;
+      }
+      const replicas = Atomics.load(words, half + replicasWord);
+      into.leader = Atomics.load(words, half + leaderWord);
+      into.preferred = lists.firstOf(replicas);
+      into.replicas = lists.lengthOf(replicas);
+      into.inSync = lists.lengthOf(Atomics.load(words, half + isrWord));
+      into.adding = lists.lengthOf(Atomics.load(words, half + addingWord));
+      into.removing = lists.lengthOf(Atomics.load(words, half + removingWord));
+      return true;
+    });
   }
 
   readonly #leaderAt = (half: number): number => {

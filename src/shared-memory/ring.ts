@@ -56,6 +56,13 @@ export function recordBytes(payloadLength: number): number {
   return (recordHeaderBytes + payloadLength + recordAlignment - 1) & -recordAlignment;
 }
 
+/** Returns how many bytes are published and not consumed yet. For any thread, which may see a moment's excess. */
+export function unreadBytes({ memory, start, ringBytes }: RingPlace): number {
+  const words = new Int32Array(memory, start, ringHeaderBytes / 4);
+  const head = Atomics.load(words, headWord);
+  return Math.min((Atomics.load(words, tailWord) - head) >>> 0, ringBytes);
+}
+
 /** Location of one ring. */
 export interface RingPlace {
   readonly memory: SharedArrayBuffer;

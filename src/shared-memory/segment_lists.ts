@@ -72,6 +72,16 @@ export class SegmentListReader {
     into.largestTimestamp = loadHalves(heap, start + 6);
   }
 
+  /** Returns the bytes of all segments. Valid under the same condition as `read`. */
+  logBytes(snapshot: RowSnapshot): number {
+    const { owner, segmentCount, segmentsPlace, activeSegmentBytes } = snapshot;
+    let bytes = segmentCount === 0 ? 0 : activeSegmentBytes;
+    for (let index = 0; index + 1 < segmentCount; index++) {
+      bytes += Atomics.load(this.#heaps[owner - 1]!, (segmentsPlace + index) * entryWords + 4) >>> 0;
+    }
+    return bytes;
+  }
+
   /**
    * Returns the index of the last segment whose base offset is at or below `offset`, or −1. Valid under the same
    * condition as `read`.

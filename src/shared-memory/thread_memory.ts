@@ -9,6 +9,7 @@ import { Doorbell } from './doorbell.ts';
 import { FollowerTable } from './follower_table.ts';
 import { IndexTailReader, IndexTailWriter } from './index_tail.ts';
 import type { SharedGeometry, SharedMemory } from './layout.ts';
+import { ListenerFacts } from './listener_facts.ts';
 import { LogDirectoryStates } from './log_directory_states.ts';
 import { Notices } from './notices.ts';
 import { PartitionColumns } from './partition_columns.ts';
@@ -17,6 +18,7 @@ import { MarkerCounts } from './marker_counts.ts';
 import { QuotaBuckets } from './quota_buckets.ts';
 import { ReplicationRates } from './replication_rates.ts';
 import { RequestCountBlock } from './request_counts.ts';
+import { RequestTimes } from './request_times.ts';
 import { ringStride } from './ring.ts';
 import type { RingPlace } from './ring.ts';
 import { SegmentListReader } from './segment_lists.ts';
@@ -53,6 +55,8 @@ export class ThreadMemory {
   readonly replicationRates: ReplicationRates;
   readonly counters: CounterBlock;
   readonly requestCounts: RequestCountBlock;
+  readonly requestTimes: RequestTimes;
+  readonly listenerFacts: ListenerFacts;
   /** The arenas of all shards, indexed by thread number − 1. Any thread may read and patch frames that it was sent. */
   readonly arenaBytes: readonly Uint8Array<SharedArrayBuffer>[];
   readonly arenaViews: readonly DataView<SharedArrayBuffer>[];
@@ -85,6 +89,8 @@ export class ThreadMemory {
     this.replicationRates = new ReplicationRates(memory.replicationRates);
     this.counters = new CounterBlock(memory.counters, self);
     this.requestCounts = new RequestCountBlock(memory.requestCounts, self);
+    this.requestTimes = new RequestTimes(memory.requestTimes);
+    this.listenerFacts = new ListenerFacts(memory.listenerFacts);
     this.arenaBytes = memory.arenas;
     this.arenaViews = memory.arenas.map((arena) => new DataView(arena.buffer, arena.byteOffset, arena.length));
     this.#indexTails = new Int32Array(memory.indexTails);

@@ -119,6 +119,26 @@ test('a follower learns the level of kraft.version from a snapshot that replaces
   assert.equal(follower.kraftVersion, 1);
 });
 
+test('a follower that control does not wait for continues with the newest snapshot if it misses files', () => {
+  for (const hasRead of [false, true]) {
+    const node = new FollowingNode();
+    const { image } = imageWithColumns();
+    const { machine, publishedOffset, log } = node;
+    const follower = new MetadataFollower(machine.disk, simKernels, directory, publishedOffset, null, image, 64);
+    if (hasRead) assert.equal(follower.catchUp(new NotedChanges()), null);
+    log.write(topicRecords(0));
+    node.fetch(true);
+    log.write(topicRecords(1));
+    const newest = log.replace(() => {});
+    log.write(topicRecords(2));
+    node.fetch(false);
+    assert.notEqual(follower.catchUp(new NotedChanges()), null, 'the files are gone');
+    publishedOffset.offer(newest);
+    assert.equal(follower.catchUp(new NotedChanges()), null);
+    assert.deepEqual([image.topicCount, follower.endOffset], [3, log.committed]);
+  }
+});
+
 /** Returns the disk, with a function that is called before each file is opened. */
 function watched(disk: Disk, opening: () => void): Disk {
   return new Proxy(disk, {

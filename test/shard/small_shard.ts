@@ -40,12 +40,14 @@ import { PartitionExecutors } from '../../src/shard/replicas/partition_executors
 import { RequestPool } from '../../src/shard/request_pool.ts';
 import { Requests } from '../../src/shard/requests.ts';
 import { SendBuffers } from '../../src/shard/network/send_buffers.ts';
+import { RequestTiming } from '../../src/shard/request_timing.ts';
 import { Arena, pageBytes } from '../../src/shared-memory/arena.ts';
 import type { ChannelHandler } from '../../src/shared-memory/channel.ts';
 import { ConnectionClaim } from '../../src/shared-memory/connection_limits.ts';
 import { allocateSharedMemory, sharedGeometry, type SharedMemory } from '../../src/shared-memory/layout.ts';
 import { replicaState, waitingFor } from '../../src/shared-memory/partition_table.ts';
 import { ThreadMemory } from '../../src/shared-memory/thread_memory.ts';
+import { TopicTraffic, topicTrafficBytes } from '../../src/shared-memory/topic_traffic.ts';
 import { resolveNode } from '../config/sources.ts';
 import { plainLeader } from '../partition/leader_machine.ts';
 import { realCodecs } from '../platform/real_codecs.ts';
@@ -209,7 +211,11 @@ export class SmallShard implements ChannelHandler {
     this.pool = new RequestPool(encodeText);
     this.parked = new ParkedFetches(memory.table, 1);
     this.#makePartitions();
+    const traffic = new TopicTraffic(new SharedArrayBuffer(topicTrafficBytes(16)), () => true);
     this.requests = new Requests({
+      counters: memory.counters,
+      traffic,
+      timing: new RequestTiming(memory.requestTimes, 1, clock),
       audit: new AuditLog({ info() {}, warn() {}, error() {} }, clock),
       authorizer: ALLOW_ALL,
       tokenHmacOf: null,
@@ -254,7 +260,7 @@ export class SmallShard implements ChannelHandler {
       connections: this.connections,
       responses: this.#responses,
       pool: this.pool,
-      appends: new LeaderAppends(this.#partitions(), memory.markerCounts, timer),
+      appends: new LeaderAppends(this.#partitions(), memory.markerCounts, timer, traffic),
       parked: this.parked,
       router: this.router,
       calls: this.threadCalls,
@@ -369,13 +375,14 @@ export class SmallShard implements ChannelHandler {
         sink: AppendSink,
         ref: number,
         at: number,
-      ): void => {
+      ): number => {
         const records = memory.bytes.subarray(start, end);
         this.appendsHere.push(waitingAppend(records, acks, sink, ref, at));
+        return 1;
       },
     };
     const owned = {
-      bySlot: (slot: number) => (slot === 0 ? { rowEpoch: 70, leader } : undefined),
+      bySlot: (slot: number) => (slot === 0 ? { rowEpoch: 70, identity: { topicId: 'AAAAAAAAAAAAAAAAAAAAAg' }, leader } : undefined),
       roles: { touched() {} },
     };
     return owned as unknown as OwnedPartitions;

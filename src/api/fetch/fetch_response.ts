@@ -1,6 +1,7 @@
 import { empty } from '../../base/empty.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
 import { FetchResponseWriter } from '../../protocol/fetch_response.ts';
+import { traffic } from '../../shared-memory/topic_traffic.ts';
 import { CurrentLeader, endpointsOf } from '../current_leaders.ts';
 import { TOPIC_IDS_FROM, type FetchPlan } from './fetch_plan.ts';
 import type { ApiHost } from '../host.ts';
@@ -54,6 +55,7 @@ export class FetchResponse {
   #writePartition(request: Request, plan: FetchPlan, at: number, host: ApiHost, splices: number[]): void {
     const response = this.#writer;
     const piece = plan.piece[at]! < 0 ? null : request.pieces[plan.piece[at]!]!;
+    count(plan, at, piece === null ? 0 : piece.length, host);
     const diverging = plan.diverging.get(at);
     const isCommittedRead = plan.readCommitted && plan.errorCode[at] === ErrorCode.NONE && diverging === undefined;
     const aborted = isCommittedRead ? plan.aborted.get(at) : undefined;
@@ -85,6 +87,16 @@ export class FetchResponse {
     this.#writer.currentLeader(leader.id, leader.epoch);
     this.#leaderIds.add(leader.id);
   }
+}
+
+/** Adds a partition of a response to the traffic of its topic. */
+function count(plan: FetchPlan, at: number, bytes: number, { traffic: counts }: ApiHost): void {
+  const { topic } = plan.topics[plan.topicOf[at]!]!;
+  if (topic === null) return;
+  const entry = counts.entryOf(topic.id);
+  counts.add(entry, traffic.fetches, 1);
+  counts.add(entry, plan.replicaId >= 0 ? traffic.replicationBytesOut : traffic.bytesOut, bytes);
+  if (plan.errorCode[at] !== ErrorCode.NONE) counts.add(entry, traffic.fetchesFailed, 1);
 }
 
 /**

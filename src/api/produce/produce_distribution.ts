@@ -19,7 +19,9 @@ import {
   RECORDS_AT,
 } from '../../protocol/record_batch.ts';
 import { Operation, Resource } from '../../security/authorizer/operations.ts';
+import { countThrottle } from '../../security/quotas/throttle_counts.ts';
 import { replicaState, RowPlacement, RowSnapshot } from '../../shared-memory/partition_table.ts';
+import { traffic } from '../../shared-memory/topic_traffic.ts';
 import type { CurrentLeader } from '../current_leaders.ts';
 import { denial } from '../denials.ts';
 import type { EarlyBatches } from './early_batches.ts';
@@ -270,6 +272,7 @@ export class ProduceDistribution implements UnpackingRequest, PausedRequest {
   }
 
   #rejectAtOnce(request: Request, errorCode: ErrorCode): void {
+    this.#countRejection();
     noteOutcome(request, this.#at, errorCode, -1, -1, -1);
     if (WITHOUT_LEADER.has(errorCode) && this.#hasHeader()) {
       this.#shared.earlyBatches.rejected(this.#walker, request.apiVersion >= TOPIC_IDS_FROM, this.#host.nowMs);
@@ -373,15 +376,28 @@ export class ProduceDistribution implements UnpackingRequest, PausedRequest {
       noteMessage(request, this.#at, message);
       this.#shared.rejections.note(request, this.#host, this.#topic!.name, message);
     }
+    this.#countRejection();
     const row = new RowSnapshot();
     const logStartOffset = this.#host.table.snapshot(this.#slot, row) ? row.logStartOffset : -1;
     noteOutcome(request, this.#at, errorCode, -1, -1, logStartOffset);
   }
 
+  /** The owner of the partition counts the batches that are handed out. */
+  #countRejection(): void {
+    if (this.#topic === null) return;
+    const counts = this.#host.traffic;
+    const entry = counts.entryOf(this.#topic.id);
+    counts.add(entry, traffic.produces, 1);
+    counts.add(entry, traffic.producesFailed, 1);
+  }
+
   #end(request: Request): void {
     const host = this.#host;
     const { timeoutMs, acks } = this.#walker;
-    if (this.#throttleMs > 0) host.throttle(request, this.#throttleMs);
+    if (this.#throttleMs > 0) {
+      countThrottle(host.counters, 'disk', this.#throttleMs);
+      host.throttle(request, this.#throttleMs);
+    }
     if (request.account !== null) host.quotas.checkTime(request, host);
     this.#template.end(request.throttleMs);
     request.parts--;

@@ -70,6 +70,7 @@ export class DiskThrottle {
     const before = this.#isThrottling[directory]!;
     const bytesPerMs = throttleRate(space, percent, before);
     this.#isThrottling[directory] = bytesPerMs > 0;
+    throttles.noteSpace(directory, space);
     throttles.set(directory, bytesPerMs, nowMs);
     if (before === bytesPerMs > 0) return;
     const fields = { directory: path, freeBytes: space.usableBytes, totalBytes: space.totalBytes };

@@ -108,7 +108,8 @@ class TcpListener implements Listener {
       else events.accepted(TlsConnection.accepted(outer, this.#acceptor, tools));
     });
     this.#server.on('error', (error: NodeJS.ErrnoException) => this.#failed(error));
-    const acceptor = address.tls ? TlsAcceptor.open(contexts.of(address.tls), handshakes) : null;
+    const expires = (expiresMs: number): void => events.expires?.(expiresMs);
+    const acceptor = address.tls ? TlsAcceptor.open(contexts.of(address.tls), handshakes, expires) : null;
     if (typeof acceptor === 'string') {
       setImmediate(() => this.#failed(Object.assign(new Error(acceptor), { code: TLS_FAILED })));
       return;

@@ -7,18 +7,21 @@ export class TlsAcceptor {
   readonly queue: HandshakeQueue;
   #wanted: ReloadingContext;
   #context: TlsContext;
+  readonly #expires: Expires;
   readonly #timer: NodeJS.Timeout;
 
   /** Returns why the settings cannot be used, if so. */
-  static open(wanted: ReloadingContext, queue: HandshakeQueue): TlsAcceptor | string {
+  static open(wanted: ReloadingContext, queue: HandshakeQueue, expires: Expires): TlsAcceptor | string {
     const context = wanted.current();
-    return typeof context === 'string' ? context : new TlsAcceptor(wanted, context, queue);
+    return typeof context === 'string' ? context : new TlsAcceptor(wanted, context, queue, expires);
   }
 
-  private constructor(wanted: ReloadingContext, context: TlsContext, queue: HandshakeQueue) {
+  private constructor(wanted: ReloadingContext, context: TlsContext, queue: HandshakeQueue, expires: Expires) {
     this.queue = queue;
     this.#wanted = wanted;
     this.#context = context;
+    this.#expires = expires;
+    expires(expiryOf(context));
     // The log tells of bad files and of expiry even if no client connects.
     this.#timer = setInterval(() => this.context(), CHECK_INTERVAL_MS).unref();
   }
@@ -34,6 +37,7 @@ export class TlsAcceptor {
     this.#wanted = wanted;
     const context = wanted.current();
     if (typeof context === 'string') return context;
+    if (context !== this.#context) this.#expires(expiryOf(context));
     this.#context = context;
     return null;
   }
@@ -41,6 +45,13 @@ export class TlsAcceptor {
   close(): void {
     clearInterval(this.#timer);
   }
+}
+
+/** See `ListenerEvents.expires`. */
+type Expires = (expiresMs: number) => void;
+
+function expiryOf({ keys }: TlsContext): number {
+  return Math.min(...keys.flatMap(({ chain }) => chain.map(({ validToDate }) => validToDate.getTime())));
 }
 
 const CHECK_INTERVAL_MS = 10_000;

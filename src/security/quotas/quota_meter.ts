@@ -1,12 +1,15 @@
 import type { QuotaConfig, QuotaWindows } from '../../config/quota_config.ts';
 import type { Entropy } from '../../port/entropy.ts';
 import type { Log, LogFields } from '../../port/log.ts';
+import type { CounterBlock } from '../../shared-memory/counters.ts';
 import type { BucketKey, BucketRegion, Payer, QuotaBuckets } from '../../shared-memory/quota_buckets.ts';
 import { CLIENT_ID, entityText, IP, type AppliedQuota, type QuotaName } from './quota_rules.ts';
+import { countThrottle, type ThrottleCause } from './throttle_counts.ts';
 
 /** What the meters of one thread share. */
 export interface MeterContext {
   readonly buckets: QuotaBuckets;
+  readonly counters: CounterBlock;
   readonly config: QuotaConfig;
   readonly entropy: Entropy;
   readonly log: Log;
@@ -15,9 +18,9 @@ export interface MeterContext {
 export function meterContext(
   { entropy, log }: Pick<MeterContext, 'entropy' | 'log'>,
   config: { readonly quotas: QuotaConfig },
-  memory: { readonly quotaBuckets: QuotaBuckets },
+  memory: { readonly quotaBuckets: QuotaBuckets; readonly counters: CounterBlock },
 ): MeterContext {
-  return { buckets: memory.quotaBuckets, config: config.quotas, entropy, log };
+  return { buckets: memory.quotaBuckets, counters: memory.counters, config: config.quotas, entropy, log };
 }
 
 /**
@@ -76,7 +79,8 @@ export class QuotaMeter {
    * have kept to it for ten minutes.
    */
   report(client: LogFields, throttleMs: number, nowMs: number): void {
-    const { buckets, entropy, log } = this.#context;
+    const { buckets, counters, entropy, log } = this.#context;
+    countThrottle(counters, CAUSES[this.#quota.name], throttleMs);
     const key = (this.#logKey ??= buckets.keyOf('log', this.#bucketName, entropy));
     if (buckets.usedMs(key, nowMs) === 0) {
       // Clients with ever new ids must not flood the log. A client that is left out is logged at its next throttle time.
@@ -105,6 +109,13 @@ function regionOf({ parts }: AppliedQuota): BucketRegion {
   return isDefault(CLIENT_ID) ? 'any client id' : isDefault(IP) ? 'any address' : 'named';
 }
 
+const CAUSES: Readonly<Record<QuotaName, ThrottleCause>> = {
+  producer_byte_rate: 'produce',
+  consumer_byte_rate: 'fetch',
+  request_percentage: 'request',
+  controller_mutation_rate: 'mutation',
+  connection_creation_rate: 'connection',
+};
 const THROTTLED = 'a client exceeds its quota and is throttled; if it needs more, raise the quota of the entity';
 /** The most that the field of a response can state: almost 25 days. */
 const THROTTLE_MS_MAX = 2 ** 31 - 1;

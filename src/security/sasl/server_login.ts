@@ -206,6 +206,7 @@ export class ServerLogin {
     this.#stage = 'complete';
     this.#requests = 0;
     this.#loggedIn = { principal, isByToken, mechanism, expiresMs: this.#listener.clock.monotonicMs() + lifetimeMs };
+    this.#listener.audit.loggedIn(this.#listener.name);
     this.#events.loggedIn(new Session(principal, this.#address, isByToken));
   }
 

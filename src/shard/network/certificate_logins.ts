@@ -17,8 +17,10 @@ export class CertificateLogins {
   logIn(connection: Connection): boolean {
     const { listener, socket, remoteAddress } = connection;
     const session = sessionOfCertificate(this.#listeners[listener]!, socket.tls!, remoteAddress, this.#audit);
-    if (session !== null) connection.session = session;
-    return session !== null;
+    if (session === null) return false;
+    connection.session = session;
+    this.#audit.loggedIn(this.#listeners[listener]!.name);
+    return true;
   }
 
   failed({ listener, remoteAddress }: Connection, why: string): void {

@@ -26,6 +26,8 @@ export interface ConnectionGateOptions {
   readonly tokens: TokenBuckets;
   readonly addressQuotas: Pick<AddressQuotas, 'admit'>;
   readonly counters: CounterBlock;
+  /** See `ListenerEvents.expires`. */
+  readonly expires?: (listener: number, expiresMs: number) => void;
   /** Takes an accepted connection. Its claim must be released by `left`. */
   readonly enter: (listener: number, socket: Socket, claim: ConnectionClaim) => void;
 }
@@ -103,6 +105,7 @@ export class ConnectionGate {
             done(-1);
           }
         },
+        expires: (expiresMs) => this.#options.expires?.(listener, expiresMs),
         closed: () => {},
       },
     );

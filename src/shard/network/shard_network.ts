@@ -1,7 +1,7 @@
 import type { ThreadCalls } from '../../calls/thread_calls.ts';
 import type { NodeConfig } from '../../config/node_config.ts';
 import type { ShardPorts } from '../../port/shard_ports.ts';
-import { AuditLog } from '../../security/audit_log.ts';
+import { auditCounts, AuditLog } from '../../security/audit_log.ts';
 import type { AddressQuotas } from '../../security/quotas/address_quotas.ts';
 import { SaslListener } from '../../security/sasl/sasl_listener.ts';
 import type { ServerTools } from '../../security/sasl/tools.ts';
@@ -65,7 +65,7 @@ export function buildNetwork(options: NetworkOptions, host: NetworkHost): ShardN
   const arena = new Arena(shared.arenas[thread - 1]!, shared.geometry.arenaBudgetBytes);
   const buffers = new SendBuffers(config.network.arenaBytes);
   // Failed logins have their own share of the log, so that a flood of them hides no denied operation.
-  const audit = new AuditLog(log, clock);
+  const audit = new AuditLog(log, clock, auditCounts(config, memory));
   const issuers = new IssuerFetches({ ports, thread, ask, wake });
   const connections: Connections = new Connections(config.network, arena, counters, buffers, clock, log, {
     wake,
@@ -93,6 +93,7 @@ export function buildNetwork(options: NetworkOptions, host: NetworkHost): ShardN
     tokens: memory.tokens,
     addressQuotas: options.addressQuotas,
     counters,
+    expires: (listener, expiresMs) => memory.listenerFacts.setExpiry(listener, expiresMs),
     enter: (listener, socket, claim) => connections.add(listener, socket, claim),
   });
   const counts = new CounterSums(shared.counters);

@@ -6,6 +6,7 @@ import type { AppendSink } from '../../partition/append_queue.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
 import type { MarkerCounts } from '../../shared-memory/marker_counts.ts';
 import type { Payer } from '../../shared-memory/quota_buckets.ts';
+import { traffic, type TopicTraffic } from '../../shared-memory/topic_traffic.ts';
 import type { OwnedPartitions } from './owned_partitions.ts';
 import type { Replica } from './replica.ts';
 import type { CommittingPartition } from './replica_roles.ts';
@@ -21,12 +22,14 @@ export class LeaderAppends {
   readonly #partitions: OwnedPartitions;
   readonly #markerCounts: MarkerCounts;
   readonly #timer: WorkTimer;
+  readonly #traffic: TopicTraffic;
   /** The staged bytes of clients with a quota of request time. Null until there is such a client. */
   #unpaid: WeakMap<CommittingPartition, [Payer, number][]> | null = null;
   /** The wall clock, as it was read at the start of the turn. */
   wallMs = 0;
 
-  constructor(partitions: OwnedPartitions, markerCounts: MarkerCounts, timer: WorkTimer) {
+  constructor(partitions: OwnedPartitions, markerCounts: MarkerCounts, timer: WorkTimer, topicTraffic: TopicTraffic) {
+    this.#traffic = topicTraffic;
     this.#timer = timer;
     this.#markerCounts = markerCounts;
     this.#partitions = partitions;
@@ -48,19 +51,36 @@ export class LeaderAppends {
   ): void {
     const partition = this.#replica(slot, rowEpoch);
     if (partition === null || partition.leader === null) {
+      if (partition !== null) this.#count(partition, -1, 0);
       return sink.appended(ref, at, ErrorCode.NOT_LEADER_OR_FOLLOWER, -1, -1, -1, -1);
     }
-    if (partition.hasNoSpace) return sink.appended(ref, at, ErrorCode.KAFKA_STORAGE_ERROR, -1, -1, -1, -1);
+    if (partition.hasNoSpace) {
+      this.#count(partition, -1, 0);
+      return sink.appended(ref, at, ErrorCode.KAFKA_STORAGE_ERROR, -1, -1, -1, -1);
+    }
     const { leader } = partition;
-    if (payer === null) leader.append(memory, start, end, acks, origin, this.wallMs, sink, ref, at);
+    let records: number;
+    if (payer === null) records = leader.append(memory, start, end, acks, origin, this.wallMs, sink, ref, at);
     else {
       const former = this.#timer.switchTo(payer);
       const { stagedBytes } = leader.log;
-      leader.append(memory, start, end, acks, origin, this.wallMs, sink, ref, at);
+      records = leader.append(memory, start, end, acks, origin, this.wallMs, sink, ref, at);
       this.#noteUnpaid(leader, payer, leader.log.stagedBytes - stagedBytes);
       this.#timer.switchTo(former);
     }
+    this.#count(partition, records, end - start);
     this.#partitions.roles.touched(leader);
+  }
+
+  /** @param records the result of `LeaderPartition.append` */
+  #count({ identity }: Replica, records: number, bytes: number): void {
+    const counts = this.#traffic;
+    const entry = counts.entryOf(identity.topicId);
+    counts.add(entry, traffic.produces, 1);
+    if (records < 0) counts.add(entry, traffic.producesFailed, 1);
+    if (records <= 0) return;
+    counts.add(entry, traffic.recordsIn, records);
+    counts.add(entry, traffic.bytesIn, bytes);
   }
 
   /** Writes the staged batches of this turn. The clients whose batches share a write also share its time. */

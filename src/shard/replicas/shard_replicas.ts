@@ -12,6 +12,7 @@ import type { SharedMemory } from '../../shared-memory/layout.ts';
 import { RecoveryPoints } from '../../shared-memory/recovery_points.ts';
 import { SegmentHeap } from '../../shared-memory/segment_lists.ts';
 import type { ThreadMemory } from '../../shared-memory/thread_memory.ts';
+import { TopicTraffic } from '../../shared-memory/topic_traffic.ts';
 import { FileShare } from './file_share.ts';
 import { LeaderAppends } from './leader_appends.ts';
 import { LogReading } from './log_reading.ts';
@@ -33,6 +34,7 @@ export interface ShardReplicas {
   readonly fetchers: ReplicaFetchers;
   readonly reading: LogReading;
   readonly stalls: ReplicaStalls;
+  readonly traffic: TopicTraffic;
 }
 
 interface ReplicasOptions {
@@ -123,7 +125,9 @@ export function buildReplicas(options: ReplicasOptions, host: ReplicasHost): Sha
     options.stalls,
   );
   files.divide(0);
-  const appends = new LeaderAppends(partitions, memory.markerCounts, options.timer);
+  const exists = (topicId: Uuid): boolean => options.image.topicById(topicId) !== undefined;
+  const traffic = new TopicTraffic(options.shared.topicTraffic[memory.self - 1]!, exists);
+  const appends = new LeaderAppends(partitions, memory.markerCounts, options.timer, traffic);
   const executors = new PartitionExecutors(partitions);
-  return { applier, partitions, appends, executors, replication, fetchers, reading, stalls };
+  return { applier, partitions, appends, executors, replication, fetchers, reading, stalls, traffic };
 }

@@ -1,6 +1,7 @@
 import type { QuotaEntityPart, QuotasImage } from '../../../src/metadata/quotas_image.ts';
 import type { LogFields } from '../../../src/port/log.ts';
 import type { MeterContext } from '../../../src/security/quotas/quota_meter.ts';
+import { CounterBlock, counterBlockBytes } from '../../../src/shared-memory/counters.ts';
 import { QuotaBuckets, quotaBucketsBytes } from '../../../src/shared-memory/quota_buckets.ts';
 
 /** Names by type. Null is the default entity. */
@@ -22,6 +23,7 @@ export function testContext(
   const windows = { count: 11, sizeMs: 1000 };
   return {
     buckets: new QuotaBuckets(memory),
+    counters: new CounterBlock(new SharedArrayBuffer(counterBlockBytes), 0),
     config: { clients: windows, mutations: windows },
     entropy: { fill() {}, uint32: () => 12_345 },
     log: { info() {}, error() {}, warn: (_message, fields = {}) => void lines.push(fields) },

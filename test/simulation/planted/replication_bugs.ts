@@ -92,7 +92,7 @@ export const replicationBugs: readonly PlantedBug[] = [
       'append',
       (original) =>
         function (this: LeaderPartition, memory, start, end, _acks, origin, wallMs, sink, ref, at) {
-          original.call(this, memory, start, end, 1, origin, wallMs, sink, ref, at);
+          return original.call(this, memory, start, end, 1, origin, wallMs, sink, ref, at);
         },
     ),
   ),

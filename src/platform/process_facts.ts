@@ -1,0 +1,31 @@
+import { opendirSync, readFileSync, statSync } from 'node:fs';
+
+/** Returns the number of open file descriptors, or null if the system does not tell. */
+export function openDescriptors(): number | null {
+  try {
+    // From Linux 6.2 on, the size of this directory is the answer.
+    const { size } = statSync('/proc/self/fd');
+    if (size > 0) return size;
+    const directory = opendirSync('/proc/self/fd', { bufferSize: 1024 });
+    // One of them is that of the directory.
+    let count = -1;
+    try {
+      while (directory.readSync() !== null) count++;
+    } finally {
+      directory.closeSync();
+    }
+    return count;
+  } catch {
+    return null;
+  }
+}
+
+/** Returns the number that follows a label at the start of a line of `/proc/self/FILE`, or null if there is none. */
+export function numberOfProcess(file: 'io' | 'limits', label: string): number | null {
+  try {
+    const found = new RegExp(`^${label}\\s+(\\d+)`, 'm').exec(readFileSync(`/proc/self/${file}`, 'latin1'));
+    return found === null ? null : Number(found[1]);
+  } catch {
+    return null;
+  }
+}
