@@ -66,6 +66,7 @@ export interface StateRow {
     | 'replicas'
     | 'topics'
     | 'elsewhere'
+    | 'observed'
     | 'growth';
   /**
    * Number of connections, topics, partitions, members, groups, offsets, segments or megabytes; of partitions per commit for
@@ -112,7 +113,7 @@ const catchUp = { ...kib16, workload: 'catch-up', partitions: 4, partitionBytes:
 /** The broker moves such connections to the shards that own their partitions. */
 const ownPartitions = { connections: 8, partitions: 8, partitionsEach: 1, acrossShards: true } as const;
 
-const single200: LoadRow = {
+export const single200: LoadRow = {
   ...base,
   ...single,
   name: 'produce-200B',
@@ -444,18 +445,18 @@ const stateRows: readonly StateRow[] = [
   },
   {
     kind: 'state',
-    name: 'cluster-30000',
-    title: 'a cluster with 30 000 partitions, of which a broker that is restarted hosts 10 000',
+    name: 'cluster-100000',
+    title: 'clusters with 30 000 and with 100 000 partitions, of which a broker that is restarted hosts 10 000',
     state: 'elsewhere',
-    count: 30_000,
+    count: 100_000,
     repetitions: 1,
   },
   {
     kind: 'state',
-    name: 'cluster-100000',
-    title: 'the same with 100 000 partitions',
-    state: 'elsewhere',
-    count: 100_000,
+    name: 'observed',
+    title: 'the HTTP side: its memory, produce beside scrapes, and a scrape of 10 000 partitions and 1 000 groups',
+    state: 'observed',
+    count: 10_000,
     repetitions: 1,
   },
   {

@@ -12,6 +12,7 @@ import { grow } from './growth.ts';
 import { commitOffsets, joinTogether, keepIdleGroups, loadOffsets, sendHeartbeats } from './groups.ts';
 import { CONNECT_TOGETHER, openIdle } from './idle_connections.ts';
 import type { StateFigures, StateTools } from './measurement.ts';
+import { observe } from './observed.ts';
 import { makeAndWritePartitions } from './partitions.ts';
 import { decideTogether } from './quorum.ts';
 import { createTopics, holdReplicas, hostElsewhere } from './many_partitions.ts';
@@ -26,6 +27,7 @@ const REST_SECONDS = 5;
 /** Time after the start before a broker counts as idle, because it defers some work. */
 const REST_AFTER_MS = 2000;
 const FEW_IDLE_CONNECTIONS = 1000;
+const SMALL_CLUSTER_PARTITIONS = 30_000;
 const LOADED_SECONDS = 0.5;
 /** Apache Kafka would need minutes to create, restart with and delete more partitions. */
 const KAFKA_PARTITIONS_MAX = 10_000;
@@ -39,7 +41,9 @@ export function measureState(row: StateRow, subject: Subject, tools: StateTools)
     case 'rest':
       return subject.use(atRest);
     case 'idle-connections':
-      return fewAndManyIdle(subject, row.count);
+      return atBothSizes(FEW_IDLE_CONNECTIONS, row.count, (count) =>
+        subject.use((broker) => withIdleConnections(broker, count)),
+      );
     case 'start':
       return subject instanceof BuiltSubject ? start(subject) : Promise.resolve([]);
     case 'partitions':
@@ -77,8 +81,12 @@ export function measureState(row: StateRow, subject: Subject, tools: StateTools)
     case 'elsewhere':
       // Apache Kafka would need minutes to create the partitions.
       return subject instanceof BuiltSubject
-        ? hostElsewhere(subject.controller, directory, row.count)
+        ? atBothSizes(SMALL_CLUSTER_PARTITIONS, row.count, (count) =>
+            hostElsewhere(subject.controller, directory, count),
+          )
         : Promise.resolve([]);
+    case 'observed':
+      return subject instanceof BuiltSubject ? observe(subject, partitionsOf(row), tools) : Promise.resolve([]);
     case 'growth':
       return grow(subject, row.count);
     case 'retention':
@@ -127,10 +135,14 @@ async function atRest({ pid }: RunningBroker): Promise<StateFigures> {
   ];
 }
 
-async function fewAndManyIdle(subject: Subject, many: number): Promise<StateFigures> {
+async function atBothSizes(
+  few: number,
+  many: number,
+  measure: (count: number) => Promise<StateFigures>,
+): Promise<StateFigures> {
   const figures: StateFigures[number][] = [];
-  for (const count of [FEW_IDLE_CONNECTIONS, many]) {
-    const measured = await subject.use((broker) => withIdleConnections(broker, count));
+  for (const count of [few, many]) {
+    const measured = await measure(count);
     figures.push(...measured.map((figure) => ({ ...figure, name: `${count}, ${figure.name}` })));
   }
   return figures;

@@ -60,6 +60,11 @@ export class BuiltSubject implements Subject {
     };
   }
 
+  /** Returns the same program with further settings, as `key=value`. */
+  withSettings(...settings: readonly string[]): BuiltSubject {
+    return new BuiltSubject(this.#directory, this.#tree, this.#shards, [...this.#overrides, ...settings], this.#entry);
+  }
+
   start(shards = this.#shards, dataDirectory?: string): Promise<BrokerProcess> {
     return BrokerProcess.start({
       directory: this.#directory,

@@ -1,0 +1,157 @@
+/** Measures the HTTP side: its memory, what scrapes cost producers, and a scrape of many partitions and groups. */
+import { get } from 'node:http';
+import type { BrokerProcess } from '../broker_process.ts';
+import { freePort } from '../free_port.ts';
+import { createTopic } from '../load/session.ts';
+import { cpuSecondsBetween, readProcessCpu } from '../measure/proc_stat.ts';
+import { pacedRow, single200 } from '../rows.ts';
+import { measure } from '../runner.ts';
+import { BrokerTarget } from '../targets.ts';
+import { commitForGroups } from './groups.ts';
+import type { StateFigures, StateTools } from './measurement.ts';
+import { makeAndWritePartitions } from './partitions.ts';
+import { settledMemory, sleep, type BuiltSubject } from './subject.ts';
+
+const MIB = 2 ** 20;
+const SCRAPE_MS = 1000;
+/** Each run must have several scrapes. */
+const RUN_SECONDS_MIN = 3;
+const LEAD_SECONDS = 0.5;
+/** Time in which the HTTP thread starts, and the other threads give back the garbage of the start. */
+const REST_MS = 3000;
+const PARTITIONS_PER_GROUP = 10;
+const LARGE_SCRAPES = 10;
+const LAG_LIMIT_MS = 60_000;
+
+type Figure = StateFigures[number];
+
+/** A broker with its HTTP side. */
+interface Observed {
+  readonly broker: BrokerProcess;
+  readonly httpPort: number;
+}
+
+export async function observe(subject: BuiltSubject, partitions: number, tools: StateTools): Promise<StateFigures> {
+  const httpPort = await freePort();
+  const plain = await subject.withSettings('millrace.http.listener=').start();
+  try {
+    const broker = await subject.withSettings(`millrace.http.listener=127.0.0.1:${httpPort}`).start();
+    try {
+      const observed = { broker, httpPort };
+      return [
+        ...(await memoryAtRest(plain, observed)),
+        ...(await besideScrapes(plain, observed, tools)),
+        ...(await largeScrapes(observed, partitions)),
+      ];
+    } finally {
+      await broker.stop();
+    }
+  } finally {
+    await plain.stop();
+  }
+}
+
+async function memoryAtRest(plain: BrokerProcess, { broker, httpPort }: Observed): Promise<StateFigures> {
+  await sleep(REST_MS);
+  await scrape(httpPort);
+  const [without, withHttp] = await Promise.all([settledMemory(plain.pid), settledMemory(broker.pid)]);
+  return [
+    { name: 'memory without the HTTP side', unit: 'MiB', value: without / MIB },
+    { name: 'memory more with it, after a scrape', unit: 'MiB', value: Math.max(0, withHttp - without) / MIB },
+  ];
+}
+
+/** The two brokers take turns, and also at being the first. One broker would not do: its first scrape turns timing on. */
+async function besideScrapes(plain: BrokerProcess, observed: Observed, tools: StateTools): Promise<StateFigures> {
+  const { generator, pages, repetitions } = tools;
+  const bounds = { seconds: Math.max(tools.seconds, RUN_SECONDS_MIN), warmUpSeconds: LEAD_SECONDS, pages };
+  const run = async (broker: BrokerProcess): Promise<{ cpuUs: number; p99Ms: number }> => {
+    const target = await BrokerTarget.reach('millrace', addressOf(broker), broker.pid, true);
+    const { cpu, requests } = await measure(bounds, single200, target, generator);
+    const { acknowledgedUs } = await measure(bounds, pacedRow, target, generator);
+    return { cpuUs: ((cpu!.user + cpu!.kernel) * 1e6) / requests, p99Ms: acknowledgedUs!.p99 / 1000 };
+  };
+  const figures: Figure[] = [];
+  // The first round only lets the brokers compile their code.
+  for (let round = 0; round <= repetitions; round++) {
+    const first = round % 2 === 0 ? await run(plain) : null;
+    const scraped = await whileScraping(observed.httpPort, () => run(observed.broker));
+    const alone = first ?? (await run(plain));
+    if (round === 0) continue;
+    figures.push(
+      { name: 'CPU of a produce, without the HTTP side', unit: 'µs', value: alone.cpuUs },
+      { name: 'that CPU with a scrape every second', unit: '% of it', value: (100 * scraped.cpuUs) / alone.cpuUs },
+      { name: 'p99 of a produce, without the HTTP side', unit: 'ms', value: alone.p99Ms },
+      { name: 'that p99 with a scrape every second', unit: '% of it', value: (100 * scraped.p99Ms) / alone.p99Ms },
+    );
+  }
+  return figures;
+}
+
+async function whileScraping<Result>(httpPort: number, work: () => Promise<Result>): Promise<Result> {
+  const scrapes: Promise<unknown>[] = [];
+  // A failure is thrown after the work, so that the generator is not left in the middle of a run.
+  const timer = setInterval(() => scrapes.push(scrape(httpPort).catch((error: unknown) => error)), SCRAPE_MS);
+  const result = await work().finally(() => clearInterval(timer));
+  const failure = (await Promise.all(scrapes)).find((outcome) => outcome instanceof Error);
+  if (failure !== undefined) throw failure;
+  return result;
+}
+
+async function largeScrapes({ broker, httpPort }: Observed, partitions: number): Promise<StateFigures> {
+  const address = addressOf(broker);
+  const topic = { name: 'bench-observed', partitions: PARTITIONS_PER_GROUP };
+  const groups = Array.from(
+    { length: Math.floor(partitions / PARTITIONS_PER_GROUP) },
+    (_, index) => `bench-observed-${index}`,
+  );
+  await makeAndWritePartitions(address, partitions - topic.partitions);
+  await createTopic(address, topic.name, topic.partitions);
+  await commitForGroups(address, topic, groups);
+  await sleep(REST_MS);
+  const memoryBefore = await settledMemory(broker.pid);
+  // The lag is collected in the background, from the first scrape on.
+  const untilMs = performance.now() + LAG_LIMIT_MS;
+  while (lagsIn(await scrape(httpPort)) < groups.length * topic.partitions) {
+    if (performance.now() > untilMs) throw new Error('the scrape does not have the lag of all groups');
+    await sleep(SCRAPE_MS);
+  }
+  const figures: Figure[] = [];
+  const cpuBefore = readProcessCpu(broker.pid);
+  let bytes = 0;
+  for (let left = LARGE_SCRAPES; left > 0; left--) {
+    await sleep(SCRAPE_MS);
+    const startMs = performance.now();
+    const chunks = await scrape(httpPort);
+    figures.push({ name: 'a scrape of all partitions and groups', unit: 'ms', value: performance.now() - startMs });
+    bytes = chunks.reduce((sum, { length }) => sum + length, 0);
+  }
+  const cpu = cpuSecondsBetween(cpuBefore, readProcessCpu(broker.pid));
+  const memory = (await settledMemory(broker.pid)) - memoryBefore;
+  return [
+    ...figures,
+    { name: 'its size', unit: 'MiB', value: bytes / MIB },
+    { name: 'CPU with one of them every second', unit: 'ms for each', value: (cpu * 1000) / LARGE_SCRAPES },
+    { name: 'memory more after them', unit: 'MiB', value: Math.max(0, memory) / MIB },
+  ];
+}
+
+function lagsIn(chunks: readonly Buffer[]): number {
+  return Buffer.concat(chunks).toString('latin1').split('\nkafka_consumergroup_lag{').length - 1;
+}
+
+/** Returns the text of `/metrics`, which is not compressed. */
+function scrape(port: number): Promise<Buffer[]> {
+  return new Promise((resolve, reject) => {
+    get({ host: '127.0.0.1', port, path: '/metrics' }, (response) => {
+      const chunks: Buffer[] = [];
+      response.on('data', (chunk: Buffer) => chunks.push(chunk)).on('error', reject);
+      response.on('end', () => {
+        if (response.statusCode === 200) resolve(chunks);
+        else reject(new Error(`/metrics has the status ${response.statusCode}`));
+      });
+    }).on('error', reject);
+  });
+}
+
+const addressOf = ({ port }: BrokerProcess) => ({ host: '127.0.0.1', port });
