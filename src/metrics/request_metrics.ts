@@ -1,9 +1,8 @@
 import { counter, gauge, histogram, untyped, type Label } from './metric.ts';
 
-const REQUEST: Label = { name: 'request', bound: 'the APIs that have been used' };
-const TIMED_REQUEST: Label = {
+const REQUEST: Label = {
   name: 'request',
-  bound: 'the APIs that have been used, with Fetch divided into FetchConsumer and FetchFollower',
+  bound: 'the APIs that have been used; times divide Fetch into FetchConsumer and FetchFollower',
 };
 const LISTENER: Label = { name: 'listener', bound: 'the listeners of the node' };
 const QUOTA: Label = { name: 'quota', bound: 'produce, fetch, request, mutation, connection and disk' };
@@ -20,12 +19,12 @@ export const REQUEST_METRICS = {
   duration: histogram(
     'millrace_request_duration_seconds',
     'Time from the turn in which a request begins until its response is handed to the socket. It includes waits for records and for replicas.',
-    TIMED_REQUEST,
+    REQUEST,
   ),
   quantiles: gauge(
     'kafka_network_requestmetrics_totaltimems',
     'Quantiles of that time in milliseconds, estimated from the buckets, since a scrape that is at least half a minute old.',
-    TIMED_REQUEST,
+    REQUEST,
     { name: 'quantile', bound: '0.50, 0.95, 0.99 and 0.999' },
   ),
 };

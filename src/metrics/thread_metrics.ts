@@ -1,10 +1,7 @@
-import { counter, gauge, THREAD, type Label } from './metric.ts';
-
-const SHARD: Label = { name: 'thread', bound: 'each shard' };
-const WORKER: Label = { name: 'thread', bound: 'control and each shard' };
+import { counter, gauge, THREAD } from './metric.ts';
 
 export const THREAD_METRICS = {
-  turns: counter('millrace_thread_turns_total', 'Turns that the thread has taken.', WORKER),
+  turns: counter('millrace_thread_turns_total', 'Turns that the thread has taken.', THREAD),
   busy: counter(
     'millrace_thread_busy_seconds_total',
     'Time in which the event loop did not wait for events. Its rate is the utilisation.',
@@ -24,15 +21,15 @@ export const THREAD_METRICS = {
     'Bytes of the buffers that the thread holds outside its heap.',
     THREAD,
   ),
-  arenaUsed: gauge('millrace_shard_arena_used_bytes', 'Bytes that requests take in the arena of the shard.', SHARD),
+  arenaUsed: gauge('millrace_shard_arena_used_bytes', 'Bytes that requests take in the arena of the shard.', THREAD),
   arenaBudget: gauge(
     'millrace_shard_arena_budget_bytes',
     'Bytes that they may take before the shard stops reading.',
-    SHARD,
+    THREAD,
   ),
-  connections: gauge('millrace_shard_connections', 'Connections that the shard serves.', SHARD),
-  ringMessages: counter('millrace_ring_messages_total', 'Messages that the thread has taken from its rings.', WORKER),
-  ringUsed: gauge('millrace_ring_used_bytes', 'Unread bytes in the fullest ring that leads to the thread.', WORKER),
+  connections: gauge('millrace_shard_connections', 'Connections that the shard serves.', THREAD),
+  ringMessages: counter('millrace_ring_messages_total', 'Messages that the thread has taken from its rings.', THREAD),
+  ringUsed: gauge('millrace_ring_used_bytes', 'Unread bytes in the fullest ring that leads to the thread.', THREAD),
   ringSize: gauge('millrace_ring_size_bytes', 'Size of each ring.'),
   networkIdle: gauge(
     'kafka_network_socketserver_networkprocessoravgidle_percent',

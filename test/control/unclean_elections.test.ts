@@ -46,8 +46,8 @@ class Reports {
     return after;
   }
 
-  report(): void {
-    this.#elections.report();
+  report(): number {
+    return this.#elections.report();
   }
 }
 
@@ -56,8 +56,7 @@ test('a leader that was out of sync is a warning, with the partition and the los
     const reports = new Reports();
     const { leader } = reports.change(3, state, { isr: [], election: 'unclean' }, [2], tracksElr);
     equal(leader, 2);
-    reports.report();
-    reports.report();
+    deepEqual([reports.report(), reports.report()], [1, 0]);
     const [level, message, fields] = reports.lines[0]!;
     equal(level, 'warn');
     match(message, /acknowledged records .* are lost/);

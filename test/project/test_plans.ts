@@ -69,6 +69,7 @@ const slow = select(
   'simulation/scenarios/cluster_scenarios.',
   'simulation/scenarios/election_scenarios.',
   'simulation/scenarios/metadata_storm.',
+  'simulation/scenarios/metrics.',
   'simulation/scenarios/producer_retries.',
   'simulation/scenarios/secured_links.',
   'simulation/scenarios/transaction_faults.',

@@ -7,13 +7,14 @@ function setUp() {
   const lines: LogFields[] = [];
   const time = { nowMs: 0 };
   const log = { info() {}, error() {}, warn: (_: string, fields: LogFields = {}) => void lines.push(fields) };
-  const audit = new AuditLog(log, { monotonicMs: () => time.nowMs });
+  const counts = { denials: 0, denied: () => void counts.denials++, login() {} };
+  const audit = new AuditLog(log, { monotonicMs: () => time.nowMs }, counts);
   const deny = (resource: string): void => audit.denied('User:alice', '10.0.0.1', 'Read', resource);
-  return { lines, time, audit, deny };
+  return { lines, time, audit, deny, counts };
 }
 
 test('the same line is written once in ten seconds, and the next line counts what was left out', () => {
-  const { lines, time, deny } = setUp();
+  const { lines, time, deny, counts } = setUp();
   for (const [nowMs, topic] of [
     [0, 'a'],
     [1, 'a'],
@@ -26,6 +27,7 @@ test('the same line is written once in ten seconds, and the next line counts wha
     time.nowMs = nowMs;
     deny(`Topic:${topic}`);
   }
+  equal(counts.denials, 7);
   deepEqual(
     lines.map(({ resource, leftOut }) => [resource, leftOut]),
     [

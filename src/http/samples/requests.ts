@@ -34,8 +34,8 @@ export class RequestSamples {
     const used = [];
     for (const { name, kind, recent } of this.#kinds) {
       const { counts, sumMs } = times.read(kind);
-      if (counts.some((count) => count > 0))
-        used.push({ name, counts, sumMs, recent: recent.growth(nowMs, counts).by });
+      if (counts.every((count) => count === 0)) continue;
+      used.push({ name, counts, sumMs, recent: recent.growth(nowMs, counts).by });
     }
     exposition.begin(REQUEST_METRICS.duration);
     for (const { name, counts, sumMs } of used) exposition.distribution(BOUNDS_SECONDS, counts, sumMs / 1000, name);

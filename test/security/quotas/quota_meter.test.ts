@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { QuotasImage } from '../../../src/metadata/quotas_image.ts';
 import { QuotaMeter, type MeterContext } from '../../../src/security/quotas/quota_meter.ts';
 import { ClientEntities } from '../../../src/security/quotas/quota_rules.ts';
+import { counter, CounterBlock, counterBlockBytes, CounterSums } from '../../../src/shared-memory/counters.ts';
 import { quotaBucketsBytes } from '../../../src/shared-memory/quota_buckets.ts';
 import { partsOf, setQuota, testContext, type Entity } from './quota_fixture.ts';
 
@@ -90,4 +91,15 @@ test('clients with ever new ids do not flood the log, and one that was left out 
   equal(context.lines.length, 100);
   meterOf(context, 5, 'c299').report({}, 70, 1000);
   equal(context.lines.length, 101);
+});
+
+test('each throttle time is counted, also if it is not logged', () => {
+  const memory = new SharedArrayBuffer(counterBlockBytes);
+  const context = { ...testContext(), counters: new CounterBlock(memory, 0) };
+  for (const throttleMs of [70, 5]) meterOf(context, 5).report({}, throttleMs, 0);
+  const sums = new CounterSums(memory);
+  deepEqual(
+    [sums.sum(counter.produceThrottles), sums.sum(counter.produceThrottleMs), context.lines.length],
+    [2, 75, 1],
+  );
 });

@@ -191,7 +191,8 @@ export class MetadataTruth {
 
   /** A thread has applied the committed records. */
   readonly applied = (reader: ImageReader): void => {
-    const { name } = this.#world.currentThread as SimThread;
+    // A test that plays the HTTP thread reads between the events of the nodes.
+    const { name } = (this.#world.currentThread as SimThread | null) ?? { name: 'the test' };
     this.#applied.set(name, reader.endOffset);
     const expected = this.#states.get(reader.endOffset);
     const found = describe(reader.image);
