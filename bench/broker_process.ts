@@ -47,7 +47,7 @@ export class BrokerProcess {
     for (const override of options.overrides) program.push('--override', override);
     this.#child = spawn(process.execPath, [...probe, ...options.nodeOptions, entry, ...program], {
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
-      env: { ...process.env, BENCH_COUNT_VIEWS: options.countViews ? '1' : '' },
+      env: { MILLRACE_HTTP_LISTENER: '', ...process.env, BENCH_COUNT_VIEWS: options.countViews ? '1' : '' },
     });
     const kill = () => this.#child.kill('SIGKILL');
     process.once('exit', kill);

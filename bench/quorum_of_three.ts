@@ -77,7 +77,8 @@ export class QuorumOfThree {
       writeFileSync(startFile, `${settings.join('\n')}\n`);
       program.format(startFile);
       const [command, ...options] = program.command(startFile);
-      const start = (): ChildProcess => spawn(command, options, { stdio: 'ignore' });
+      const env = { MILLRACE_HTTP_LISTENER: '', ...process.env };
+      const start = (): ChildProcess => spawn(command, options, { stdio: 'ignore', env });
       const at = (port: number): BrokerAddress => ({ host: '127.0.0.1', port });
       return {
         address: at(ports[index]!),

@@ -9,6 +9,7 @@ interface ReadyNode {
   readonly clusterId: string;
   /** The port of each listener, in the order of the configuration. */
   readonly ports: readonly number[];
+  readonly httpUrl: string | null;
 }
 
 /** What `workers/embedded.ts` gets at its start. */
@@ -68,8 +69,8 @@ export function startEmbeddedNode(boot: EmbeddedBoot, write: (line: string) => v
     else if (event.kind === 'failed') failure ??= { error: new Error(event.message) };
     else if (failure === null) {
       isReady = true;
-      const { clusterId, ports } = event;
-      ready.resolve({ clusterId, ports, ended: ended.promise, stop: () => worker.postMessage('stop') });
+      const { clusterId, ports, httpUrl } = event;
+      ready.resolve({ clusterId, ports, httpUrl, ended: ended.promise, stop: () => worker.postMessage('stop') });
     }
   });
   worker.on('error', (cause: unknown) => {

@@ -54,6 +54,8 @@ export interface Broker extends ClientAccess {
   readonly bootstrap: string;
   readonly host: string;
   readonly port: number;
+  /** Where metrics and health are served, such as `http://127.0.0.1:9404`. Null unless `config` has `millrace.http.listener`. */
+  readonly httpUrl: string | null;
   readonly clusterId: string;
   readonly dataDirectory: string;
   /** Fulfilled when the broker has stopped. Rejected if it failed, for example because one of its threads died. */
@@ -116,6 +118,7 @@ async function startIn(
   const defaults = {
     'log.dirs': directory,
     'millrace.shards': options.shards ?? 1,
+    'millrace.http.listener': '',
     listeners: `${security.protocol}://${addressText({ host, port: options.port ?? 0 })}`,
   };
   const resolved = loadConfig(
@@ -157,6 +160,7 @@ async function startIn(
     ...security.accessTo([addressText(address)]),
     bootstrap: addressText(address),
     ...address,
+    httpUrl: node.httpUrl,
     clusterId: node.clusterId,
     dataDirectory: config.storage.directories[0]!,
     ended: node.ended,

@@ -94,8 +94,8 @@ async function start(options: StartOptions): Promise<void> {
       if (isStopping) end();
     },
     recovering: (progress) => recovery.show(progress),
-    ready({ config: complete, clusterId, isNewCluster, ports }) {
-      const facts = { version: programVersion(), clusterId, isNewCluster, ports, startMs: performance.now() };
+    ready({ config: complete, clusterId, isNewCluster, ports, httpUrl }) {
+      const facts = { version: programVersion(), clusterId, isNewCluster, ports, httpUrl, startMs: performance.now() };
       recovery.above(() => output.say(`${bannerLines(complete, facts).join('\n')}\n`));
       if (output.failure !== null) log.warn('cannot write to standard output', { why: output.failure.message });
       if (node !== null) trimAllocatorWhenGrown(allocatorTrimmer(new FastPaths(node.fastPaths, log)));

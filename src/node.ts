@@ -52,7 +52,7 @@ export interface RunningNode {
 export interface NodeOptions {
   /** Whether a node with seeds forms a new cluster at once. */
   readonly isForced?: boolean;
-  /** Receives the log lines of the shards. Without it, each shard writes to standard error. */
+  /** Receives the log lines of the shards and of the HTTP thread. Without it, each of them writes to standard error. */
   readonly writeForShards?: ((line: string) => void) | null;
 }
 
@@ -74,7 +74,7 @@ export async function startNode(
   const fastPaths = newFastPathState(config.hasFastPaths);
   // Logs a missing `node:ffi` before a shard can, which would print it in an embedding program that wants no log.
   offersForeignFunctions(new FastPaths(fastPaths, log));
-  const http = config.http.listener === null ? null : new HttpThread(config.shards);
+  const http = config.http.listener === null ? null : new HttpThread(config, log, events, write);
   const threads = createControlThreads({
     url: workerUrl('shard'),
     limits: shardLimits(config.groups.loadedBytesMax, config.transactions.loadedBytesMax),
@@ -85,7 +85,10 @@ export async function startNode(
   });
   threads.prepare(config.shards);
   const started = await startControl(config, log, events, { threads, http, arenas, fastPaths }, isForced);
-  if (typeof started === 'string') threads.abandonPrepared();
+  if (typeof started === 'string') {
+    threads.abandonPrepared();
+    http?.end();
+  }
   return started;
 }
 
@@ -100,7 +103,7 @@ interface Prepared {
 async function startControl(
   written: NodeConfig,
   log: Log,
-  events: ControlEvents,
+  given: ControlEvents,
   { threads, http, arenas, fastPaths }: Prepared,
   isForced: boolean,
 ): Promise<RunningNode | string> {
@@ -128,7 +131,7 @@ async function startControl(
     oauth.close();
     threads.exit();
   };
-  const taken = await takenPort(config);
+  const taken = (await takenPort(config)) ?? (await http?.probe()) ?? null;
   if (taken !== null) {
     release();
     return taken;
@@ -156,7 +159,7 @@ async function startControl(
     network,
     allocateArenas: () => arenas.allocate(),
   };
-  http?.start(config, poolBudget, log);
+  const events = http?.schedule(config, poolBudget) ?? given;
   warnOfMissingSeeds(ports, config);
   const kept = config.joining?.secure ? await keepCertificate(ports, config) : null;
   if (typeof kept === 'string') {
@@ -174,7 +177,7 @@ async function startControl(
 }
 
 function tlsProblem(config: NodeConfig, network: Network): string | null {
-  for (const tls of tlsOfNode(config)) {
+  for (const tls of [...tlsOfNode(config), ...(config.http.tls === null ? [] : [config.http.tls])]) {
     const problem = network.checkTls(tls);
     if (problem !== null) return `the listener ${tls.listener} cannot use TLS: ${problem}`;
   }

@@ -25,7 +25,7 @@ const log = createLog({ format: 'human', thread: 'control', colour: false, write
 const recovery = new RecoveryProgressReport(null, log, () => performance.now());
 const events: ControlEvents = {
   recovering: (progress) => recovery.show(progress),
-  ready: ({ clusterId, ports }) => tell({ kind: 'ready', clusterId, ports }),
+  ready: ({ clusterId, ports, httpUrl = null }) => tell({ kind: 'ready', clusterId, ports, httpUrl }),
   failed: fail,
   stopped() {
     node.release();

@@ -1,27 +1,34 @@
 /** The program of the HTTP thread. */
-import { workerData } from 'node:worker_threads';
+import { parentPort, workerData } from 'node:worker_threads';
 
 import { OBSERVED_BOOT } from '../src/control/observed_boot.ts';
 import { ObservedNode } from '../src/http/observed_node.ts';
 import { buildParts } from '../src/http/parts.ts';
 import { startServer } from '../src/http/server.ts';
-import type { HttpProgramBoot } from '../src/http_thread.ts';
+import type { HttpProgramBoot, HttpThreadEvent } from '../src/http_thread.ts';
 import { diskOptions } from '../src/machine.ts';
 import { createClock } from '../src/platform/clock.ts';
 import { createDisk } from '../src/platform/disk/disk.ts';
 import { createKernels } from '../src/platform/kernels.ts';
-import { logToTerminal } from '../src/platform/log.ts';
+import { createLog, logToTerminal } from '../src/platform/log.ts';
 import { openMailbox } from '../src/platform/mailboxes.ts';
+import { takenBy } from '../src/platform/port_probe.ts';
 
-const { config, poolBudget, ends } = workerData as HttpProgramBoot;
+const { config, poolBudget, ends, sendsLines } = workerData as HttpProgramBoot;
+const tell = (event: HttpThreadEvent): void => parentPort!.postMessage(event);
+const write = (line: string): void => tell({ kind: 'log', line });
 const host = {
   config,
   clock: createClock(),
   disk: createDisk(diskOptions(config, poolBudget)),
   kernels: createKernels(),
-  log: logToTerminal('http'),
+  log: sendsLines ? createLog({ format: 'human', thread: 'http', colour: false, write }) : logToTerminal('http'),
   mailboxes: ends.map(openMailbox),
   node: null as ObservedNode | null,
 };
 host.mailboxes[0]!.receive(OBSERVED_BOOT, (boot) => (host.node = new ObservedNode(boot, host)));
-startServer(host, buildParts(host));
+const { host: address, port } = config.http.listener!;
+startServer(host, buildParts(host)).then(
+  (bound) => tell({ kind: 'listening', port: bound.port }),
+  (error: Error) => tell({ kind: 'refused', taken: takenBy(address, port, error, 'http') }),
+);

@@ -74,6 +74,7 @@ class Broker {
     this.port = port;
     this.#child = spawn(process.execPath, [...values['node-option'], PROGRAM, ...program], {
       stdio: ['ignore', 'ignore', 'pipe'],
+      env: { MILLRACE_HTTP_LISTENER: '', ...process.env },
     });
     this.#child.stderr!.on('data', (text: Buffer) => (this.#errors += text.toString()));
     process.once('exit', () => this.#child.kill('SIGKILL'));

@@ -49,7 +49,7 @@ export async function withSecuredNode<Result>(
   writeFileSync(startFile, configuration(directory, port, securedPort, controllerPort));
   program.format(startFile);
   const [command, ...options] = program.command(startFile);
-  const child = spawn(command, options, { stdio: 'ignore' });
+  const child = spawn(command, options, { stdio: 'ignore', env: { MILLRACE_HTTP_LISTENER: '', ...process.env } });
   const ended = once(child, 'exit');
   const kill = () => child.kill('SIGKILL');
   process.once('exit', kill);

@@ -90,7 +90,7 @@ export function buildNodeConfig(
   const storage = readStorage(values, findings);
   const replication = readReplication(values, findings);
   const authorizer = readAuthorizer(values, findings);
-  const http = readHttpConfig(values, findings);
+  const http = readHttpConfig(values, set, findings);
   checkTopicDefaults(values, findings);
   checkOrder(values, findings);
   if (set === null || findings.errors.length > errorsBefore) return null;

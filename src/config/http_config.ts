@@ -1,15 +1,96 @@
-import { parseAddress, type Address } from './address.ts';
+import { addressText, isEveryAddress, isLoopback, parseAddress, type Address } from './address.ts';
+import type { ListenerConfig, LinksConfig } from './node_config.ts';
 import type { Findings } from './problems.ts';
+import { readListenerTls, type ListenerTls } from './tls_config.ts';
 import type { ConfigValues } from './values.ts';
 
+/** How a node serves its metrics and health. It contains secrets. */
 export interface HttpConfig {
-  /** `millrace.http.listener`. Null for none. */
+  /** `millrace.http.listener`. Null for none. The host '' means every address. */
   readonly listener: Address | null;
+  /** Whether the listener was set. If it is only the default, the node can run without it. */
+  readonly isRequired: boolean;
+  /** Null without `millrace.http.tls.enable`. */
+  readonly tls: ListenerTls | null;
+  /** Whether the start file shows that the cluster has authentication or an authorizer. */
+  readonly isSecured: boolean;
+  /** `millrace.http.public.names.enable` */
+  readonly hasPublicNames: boolean;
+  /** `millrace.http.remote.enable` */
+  readonly servesRemoteClients: boolean;
 }
 
-export function readHttpConfig(values: ConfigValues, findings: Findings): HttpConfig {
-  const text = values.text('millrace.http.listener');
-  const listener = parseAddress(text);
-  if (text !== '' && listener === null) findings.error(values, 'millrace.http.listener', 'must be host:port, or empty');
-  return { listener };
+/** The name under which configs with the prefix `listener.name.` and the audit log know the HTTP side. */
+export const HTTP_LISTENER = 'HTTP';
+
+/** What the HTTP side depends on in the rest of the configuration. */
+interface Surroundings {
+  readonly listeners: readonly ListenerConfig[];
+  readonly links: LinksConfig;
 }
+
+/** @param node null if the listeners have errors */
+export function readHttpConfig(values: ConfigValues, node: Surroundings | null, findings: Findings): HttpConfig {
+  const listener = readListener(values, node?.listeners ?? [], findings);
+  const tls = listener !== null && values.boolean('millrace.http.tls.enable') ? readTls(values, findings) : null;
+  const isSecured =
+    values.text('authorizer.class.name') !== '' || asksForCertificate(tls) || (node !== null && hasLogins(node));
+  return {
+    listener,
+    isRequired: values.isWritten(KEY),
+    tls,
+    isSecured,
+    hasPublicNames: values.boolean('millrace.http.public.names.enable'),
+    servesRemoteClients: values.boolean('millrace.http.remote.enable'),
+  };
+}
+
+/** Returns the URL at which a client on this machine reaches the listener, once that is bound to `port`. */
+export function httpUrlOf({ listener, tls }: HttpConfig, port: number): string {
+  const host = isEveryAddress(listener!.host) ? 'localhost' : listener!.host;
+  return `${tls === null ? 'http' : 'https'}://${addressText({ host, port })}`;
+}
+
+/** Whether passwords for the HTTP side would cross a network in the clear. */
+export function exposesPasswords({ listener, tls, isSecured }: HttpConfig): boolean {
+  return isSecured && tls === null && listener !== null && !isLoopback(listener.host);
+}
+
+function readListener(values: ConfigValues, others: readonly ListenerConfig[], findings: Findings): Address | null {
+  const text = values.text(KEY);
+  if (text === '') return null;
+  const isOnEveryAddress = /^:\d+$/.test(text);
+  const parsed = parseAddress(isOnEveryAddress ? `0.0.0.0${text}` : text);
+  if (parsed === null) {
+    findings.error(values, KEY, 'must be host:port, such as 127.0.0.1:9404 or 0.0.0.0:9404, or empty for none');
+    return null;
+  }
+  const { host, port } = isOnEveryAddress ? { ...parsed, host: '' } : parsed;
+  const overlaps = (other: string): boolean =>
+    other === host || isEveryAddress(other) || isEveryAddress(host) || [other, host].includes('localhost');
+  const rival = others.find((other) => port !== 0 && other.port === port && overlaps(other.host));
+  if (rival === undefined) return { host, port };
+  const clash = `has the port of the listener ${rival.name}`;
+  if (values.isWritten(KEY)) findings.error(values, KEY, `${clash}; choose another port`);
+  else findings.warn(values, KEY, `${clash}, so the node serves no metrics; choose another port`);
+  return null;
+}
+
+function readTls(values: ConfigValues, findings: Findings): ListenerTls | null {
+  const tls = readListenerTls(values, HTTP_LISTENER, 'SSL', 'server', findings);
+  // Probes have no certificate. Only the listener's own key can lock them out.
+  return tls?.inheritsClientAuth && tls.clientAuth === 'required' ? { ...tls, clientAuth: 'requested' } : tls;
+}
+
+function hasLogins({ listeners, links }: Surroundings): boolean {
+  return (
+    listeners.some(({ sasl, tls }) => sasl !== null || asksForCertificate(tls)) ||
+    [links.toBrokers, links.toControllers].some(({ login }) => login !== null)
+  );
+}
+
+function asksForCertificate(tls: ListenerTls | null): boolean {
+  return tls !== null && tls.clientAuth !== 'none';
+}
+
+const KEY = 'millrace.http.listener';

@@ -2,6 +2,7 @@ import { buildNodeConfig, type MachineFacts } from './build_node_config.ts';
 import type { ConfigKey } from './config_key.ts';
 import { addDefaultListeners } from './default_listeners.ts';
 import { readEnvironment, withSecretsOfImage } from './environment.ts';
+import { HTTP_LISTENER } from './http_config.ts';
 import { jaasFileOf } from './jaas.ts';
 import { findNodeKey, NODE_KEYS } from './keys.ts';
 import { STORED_KEYS } from './keys/replication.ts';
@@ -269,9 +270,11 @@ function warnOfMissingListeners(
   // The configs of a listener also say how this node connects to that listener of other nodes.
   const ofOthers = [node.interBrokerListener, ...values.list('controller.listener.names')];
   const own = node.listeners.map((listener) => listener.name);
+  const isHttps = values.boolean('millrace.http.tls.enable');
   for (const [normalisedName, setting] of listenerSettings) {
     const { listener, base, hasEffect } = readListenerKey(normalisedName)!;
     const names = /^(?:sasl|ssl)\./.test(base.name) ? [...own, ...ofOthers] : own;
+    if (isHttps && listener === HTTP_LISTENER.toLowerCase() && base.name.startsWith('ssl.')) continue;
     if (!hasEffect || names.some((name) => name.toLowerCase() === listener)) continue;
     const variable = officialVariable(setting.origin.place);
     findings.warnings.push(

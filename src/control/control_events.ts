@@ -31,6 +31,8 @@ interface NodeInfo {
   readonly ports: readonly number[];
   /** Number of partitions that have a replica on this node. */
   readonly partitions: number;
+  /** Where metrics and health are served, if they are. */
+  readonly httpUrl?: string;
 }
 
 /** The cause is outside of the program, and an administrator can fix it. */

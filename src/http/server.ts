@@ -5,7 +5,7 @@ import { Exposition } from '../metrics/exposition.ts';
 import type { HttpHost, HttpPart } from './http_part.ts';
 
 /** Serves the routes and the metrics of all parts. */
-export function startServer(host: HttpHost, parts: readonly HttpPart[]): void {
+export function startServer(host: HttpHost, parts: readonly HttpPart[]): Promise<{ readonly port: number }> {
   const app = new Hono();
   for (const route of parts.flatMap(({ routes }) => routes ?? [])) {
     app.get(route.path, (context) => route.respond(context));
@@ -14,7 +14,7 @@ export function startServer(host: HttpHost, parts: readonly HttpPart[]): void {
     context.body(ReadableStream.from(scrape(host, parts)), 200, { 'content-type': METRICS_TYPE }),
   );
   const { host: hostname, port } = host.config.http.listener!;
-  serve({ fetch: app.fetch, hostname, port }, (bound) => host.log.info('HTTP is served', { port: bound.port }));
+  return new Promise((resolve, reject) => serve({ fetch: app.fetch, hostname, port }, resolve).on('error', reject));
 }
 
 function* scrape({ kernels }: HttpHost, parts: readonly HttpPart[]): Iterable<Uint8Array> {

@@ -13,6 +13,9 @@ export interface PortTaken {
   readonly message: string;
 }
 
+/** Decides which config the message names. */
+type PortUse = 'kafka' | 'http';
+
 /**
  * Checks whether the node can listen on an address. Returns null if it can. Port 0 is always free.
  *
@@ -20,29 +23,34 @@ export interface PortTaken {
  * connections. So control first binds the address for a moment without SO_REUSEPORT, which fails if anybody listens
  * there.
  */
-export function probePort(host: string, port: number): Promise<PortTaken | null> {
+export function probePort(host: string, port: number, use: PortUse = 'kafka'): Promise<PortTaken | null> {
   if (port === 0) return Promise.resolve(null);
   const bound = bindAtOnce(host, port, false);
-  if (isError(bound)) return Promise.resolve(takenBy(host, port, bound));
+  if (isError(bound)) return Promise.resolve(takenBy(host, port, bound, use));
   if (bound !== null) {
     bound.close();
     return Promise.resolve(null);
   }
   return new Promise((resolve) => {
     const server = net.createServer((socket) => socket.destroy());
-    server.once('error', (error) => resolve(takenBy(host, port, error)));
+    server.once('error', (error) => resolve(takenBy(host, port, error, use)));
     server.once('listening', () => server.close(() => resolve(null)));
     server.listen({ ...(host === '' ? {} : { host }), port, exclusive: true });
   });
 }
 
-function takenBy(host: string, port: number, error: NodeJS.ErrnoException): PortTaken {
+/** Describes why `listen` has failed. */
+export function takenBy(host: string, port: number, error: NodeJS.ErrnoException, use: PortUse): PortTaken {
   const code = error.code ?? error.name;
-  return { host, port, code, message: messageOf(host, port, code, error.message) };
+  return { host, port, code, message: messageOf(host, port, code, error.message, use) };
 }
 
-function messageOf(host: string, port: number, code: string, message: string): string {
+function messageOf(host: string, port: number, code: string, message: string, use: PortUse): string {
   const address = `${host.includes(':') ? `[${host}]` : host === '' ? '*' : host}:${port}`;
+  if (use === 'http') {
+    const remedy = 'Set millrace.http.listener to another address, or leave it empty for none.';
+    return `Cannot serve HTTP on ${address}: ${reasonOf(code)?.split('. ')[0] ?? message}. ${remedy}`;
+  }
   return `Cannot listen on ${address}: ${reasonOf(code) ?? `${message}.`}`;
 }
 

@@ -75,6 +75,7 @@ for (const version of tooOld) {
 /** Starts the installed command. Its disposal expects a clean stop. */
 async function startProgram(version: string): Promise<{ readonly bootstrap: string } & AsyncDisposable> {
   const words = ['node_modules/.bin/millrace', '--port', '0', '--data-dir', `data-${version}`];
+  words.push('--override', 'millrace.http.listener=127.0.0.1:0');
   const child = spawn(nodeOf(version), [...words, '--override', 'group.initial.rebalance.delay.ms=0'], {
     cwd: project.directory,
     stdio: ['ignore', 'pipe', 'pipe'],

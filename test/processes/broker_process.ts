@@ -273,9 +273,13 @@ function entryCommand(nodeArguments: readonly string[], programArguments: readon
   return { program: process.execPath, arguments: [...nodeArguments, entry, ...programArguments] };
 }
 
-/** The environment without `KAFKA_…` variables, which would change the broker's configs. */
+/**
+ * The environment without `KAFKA_…` variables, which would change the broker's configs. It turns the HTTP side off, or all
+ * brokers would compete for one port. A test turns it on with an override or a variable.
+ */
 function surroundings(): NodeJS.ProcessEnv {
-  return Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('KAFKA_')));
+  const kept = Object.entries(process.env).filter(([name]) => !name.startsWith('KAFKA_'));
+  return { ...Object.fromEntries(kept), MILLRACE_HTTP_LISTENER: '' };
 }
 
 export function temporaryDirectory(): string {

@@ -15,7 +15,10 @@ export const MILLRACE_KEYS = [
   ['millrace.flush.policy', 'STRING', 'never', oneOf('never', 'interval', 'acknowledged'), 'HIGH', 'read-only'],
   ['millrace.frame.idle.ms', 'LONG', '10000', atLeast(1), 'LOW', 'read-only'],
   ['millrace.groups.bytes.max', 'LONG', null, between(1_048_576, 8_589_934_592), 'MEDIUM', 'read-only'],
-  ['millrace.http.listener', 'STRING', '', ANY, 'MEDIUM', 'read-only'],
+  ['millrace.http.listener', 'STRING', '127.0.0.1:9404', ANY, 'MEDIUM', 'read-only'],
+  ['millrace.http.public.names.enable', 'BOOLEAN', 'false', ANY, 'MEDIUM', 'read-only'],
+  ['millrace.http.remote.enable', 'BOOLEAN', 'false', ANY, 'LOW', 'read-only'],
+  ['millrace.http.tls.enable', 'BOOLEAN', 'false', ANY, 'MEDIUM', 'read-only'],
   ['millrace.join.attempts', 'INT', '8', between(1, 1000), 'LOW', 'read-only'],
   ['millrace.join.backoff.max.ms', 'LONG', '16000', between(0, 3_600_000), 'LOW', 'read-only'],
   ['millrace.join.keep.trying', 'BOOLEAN', 'false', ANY, 'LOW', 'read-only'],
@@ -62,7 +65,13 @@ export const MILLRACE_EFFECTS: Readonly<Record<(typeof MILLRACE_KEYS)[number][0]
     'If less than 4 KiB per second of an incomplete request arrive for this time, its connection is closed.',
   'millrace.groups.bytes.max':
     'Memory of each shard for consumer groups and their offsets. Beyond it new groups are refused, and existing ones go on. The default is 512 MiB, or less on a machine with little memory.',
-  'millrace.http.listener': 'Address (host:port) at which the node serves its metrics and health. Empty: none.',
+  'millrace.http.listener':
+    'Address (host:port) at which the node serves its metrics and health. Empty: none. If the default port is taken, the node runs without it.',
+  'millrace.http.public.names.enable':
+    'Whether a cluster with authentication or an authorizer shows the metrics that name topics, groups or users without a login.',
+  'millrace.http.remote.enable':
+    'Whether a cluster without authentication serves more than health and metrics, such as its events, to other machines.',
+  'millrace.http.tls.enable': 'Whether millrace.http.listener uses TLS, with listener.name.http.ssl.* or else ssl.*.',
   'millrace.join.attempts': 'How often a node tries to join its cluster before its start fails.',
   'millrace.join.backoff.max.ms': 'The longest pause between two attempts to join. The first pauses are shorter.',
   'millrace.join.keep.trying': 'Whether a node goes on trying to join, even after its cluster has refused it.',

@@ -213,6 +213,7 @@ function defaultsOf(id: number, nodes: number): Readonly<Record<string, string>>
     'offsets.topic.replication.factor': replicas,
     'transaction.state.log.replication.factor': replicas,
     'millrace.shards': '1',
+    'millrace.http.listener': '',
     'broker.session.timeout.ms': '3000',
     'broker.heartbeat.interval.ms': '500',
     // A test that kills all nodes and starts only some must get its leaders before `waitForTopic` gives up.

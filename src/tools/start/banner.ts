@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { shellWords } from '../../base/shell_words.ts';
 import { addressText, isEveryAddress, isLoopback } from '../../config/address.ts';
+import { exposesPasswords } from '../../config/http_config.ts';
 import type { FlushPolicy, NodeConfig } from '../../config/node_config.ts';
 import { ADMINISTRATOR } from '../../config/secure_config.ts';
 
@@ -12,6 +13,7 @@ export interface BannerFacts {
   readonly isNewCluster: boolean;
   /** The port that each listener is bound to, in the order of the configuration. */
   readonly ports: readonly number[];
+  readonly httpUrl?: string | undefined;
   /** Time since the program began. */
   readonly startMs: number;
 }
@@ -30,6 +32,10 @@ export function bannerLines(config: NodeConfig, facts: BannerFacts): readonly st
     const advertises =
       advertisedAddress === '' || advertisedAddress === address ? '' : `, advertised as ${advertisedAddress}`;
     lines.push(`  listening on ${address} (${listener.name}${advertises})`);
+  }
+  if (facts.httpUrl !== undefined) lines.push(`  metrics at ${facts.httpUrl}/metrics, health at /readyz`);
+  if (facts.httpUrl !== undefined && exposesPasswords(config.http)) {
+    lines.push('  HTTP has no TLS, so its logins can be overheard; see millrace.http.tls.enable');
   }
   const requestMib = Math.round((config.shards * config.network.arenaBytes) / 2 ** 20);
   const { flushPolicy, flushIntervalMs, directories } = config.storage;
