@@ -27,6 +27,11 @@ export function transactionClient(ports: ClientPorts, nodeId: number, job: strin
   return nodeClient(ports, `broker-${nodeId}-${job}`, limits);
 }
 
+/** Creates the client with which the HTTP thread asks leaders how far groups lag behind. */
+export function lagClient(ports: ClientPorts, nodeId: number, limits: Limits): Peers {
+  return nodeClient(ports, `broker-${nodeId}-lag`, limits);
+}
+
 function nodeClient({ network, clock, kernels }: ClientPorts, clientId: string, limits: Limits): Peers {
   return new Peers({ network, clock, kernels, clientId, role: 'node', ...DEFAULTS, ...limits });
 }

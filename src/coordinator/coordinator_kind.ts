@@ -7,6 +7,7 @@ import type { Decoded, Encodable, Fields, Message } from '../protocol/schema_lan
 import type { CoordinatorWords, PartitionStalls } from './coordinator_stalls.ts';
 import type { CoordinatorState, RecordSink } from './coordinator_state.ts';
 import type { StepQueue } from './step_queue.ts';
+import type { CoordinatorRow, Survey, Surveying } from './survey.ts';
 import type { Timeline } from './timeline.ts';
 
 /** What a kind of coordinator registers with the `Coordinators` of one shard. */
@@ -22,6 +23,8 @@ export interface CoordinatorKind<Record, State extends CoordinatorState<Record>>
   readonly apis: readonly CoordinatorApi<State>[];
   /** Returns the executors of calls that concern all partitions which the shard leads. */
   executors(partitions: () => Iterable<LedState<State>>): Executor[];
+  /** Adds the serving states of the shard to a survey for the metrics. */
+  survey(states: Iterable<readonly [State, CoordinatorRow]>, survey: Survey): Surveying;
 }
 
 /** What the state of one partition works with. */

@@ -5,6 +5,7 @@ import type { Marker } from '../log/transaction_marker.ts';
 import type { Clock } from '../port/clock.ts';
 import type { Kernels } from '../port/kernels.ts';
 import type { Log } from '../port/log.ts';
+import type { Mailbox } from '../port/mailbox.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import type { CoordinatorApi, CoordinatorKind } from './coordinator_kind.ts';
 import {
@@ -20,6 +21,7 @@ import { LogCoordinator } from './log_coordinator.ts';
 import type { LogLoaderTools } from './log_loader.ts';
 import { RecordWriter, type Backlog, type CoordinatorLeader } from './record_writer.ts';
 import { StepQueue } from './step_queue.ts';
+import { addCount, Survey, SURVEY, type CoordinatorRow, type Surveying } from './survey.ts';
 import { Timeline } from './timeline.ts';
 
 type AnyState = CoordinatorState<unknown>;
@@ -194,6 +196,33 @@ export class Coordinators {
       },
     };
     api.execute(counted, state);
+  }
+
+  /** Answers the surveys of the HTTP thread from now on. They are long work, so no turn spends much time on them. */
+  serveSurveys(mailbox: Mailbox): void {
+    let newest: Survey;
+    mailbox.receive(SURVEY, (request) => {
+      const survey = (newest = new Survey(request));
+      const step = survey.step(this.#surveying(survey), mailbox, () => {
+        if (survey === newest) this.#steps.add(step);
+      });
+      this.#steps.add(step);
+    });
+  }
+
+  *#surveying(survey: Survey): Surveying {
+    for (const [topic, registered] of this.#byTopic) {
+      const phases = (survey.totals.partitions[topic] = {});
+      for (const { phase } of this.#coordinatorsOf(registered)) addCount(phases, phase, 1);
+      yield* registered.kind.survey(this.#servingStatesOf(registered), survey);
+    }
+  }
+
+  *#servingStatesOf(kind: Registered): Iterable<readonly [AnyState, CoordinatorRow]> {
+    // The copy keeps a partition that is led anew during the survey from being counted twice.
+    for (const [slot, { registered, rowEpoch, coordinator }] of Array.from(this.#bySlot)) {
+      if (registered === kind && coordinator.state !== null) yield [coordinator.state, { slot, rowEpoch }];
+    }
   }
 
   /** Tells all states of deleted topics. There may be new topics with these names. */

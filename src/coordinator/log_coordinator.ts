@@ -68,6 +68,10 @@ export class LogCoordinator<State extends CoordinatorState<unknown>> {
     return this.#phase === 'serving' ? this.#state : null;
   }
 
+  get phase(): 'loading' | 'serving' | 'failed' | 'closed' {
+    return this.#phase;
+  }
+
   /** The error for all calls while the coordinator does not serve. */
   get rejection(): ErrorCode {
     return this.#phase === 'loading' ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS : ErrorCode.NOT_COORDINATOR;

@@ -11,6 +11,7 @@ import type { MetadataImage } from '../metadata/metadata_image.ts';
 import { FROM_COORDINATOR } from '../partition/append_origin.ts';
 import type { ShardPorts } from '../port/shard_ports.ts';
 import type { ThreadMemory } from '../shared-memory/thread_memory.ts';
+import { serveLagReads } from './lag_reads.ts';
 import type { LeaderAppends } from './replicas/leader_appends.ts';
 import type { Replica } from './replicas/replica.ts';
 import type { ShardReplicas } from './replicas/shard_replicas.ts';
@@ -27,7 +28,7 @@ interface ShardCoordinatorsOptions {
   readonly wakeUnlessInTurn: () => void;
 }
 
-/** Builds the part of a shard that coordinates groups and transactions. */
+/** Builds the part of a shard that coordinates groups and transactions, and that tells the HTTP thread of them. */
 export function buildCoordinators(
   { ports, config, memory, image, isMetadataCurrent, stalls, producerIds, wakeUnlessInTurn }: ShardCoordinatorsOptions,
   { reading }: ShardReplicas,
@@ -51,7 +52,19 @@ export function buildCoordinators(
   });
   const loading = { table: memory.table, reader: reading.reader, codecs, kernels };
   const kinds = [groups, transactions];
-  return new Coordinators({ kinds, clock, kernels, log, stalls, isMetadataCurrent, loading, wake: wakeUnlessInTurn });
+  const coordinators = new Coordinators({
+    kinds,
+    clock,
+    kernels,
+    log,
+    stalls,
+    isMetadataCurrent,
+    loading,
+    wake: wakeUnlessInTurn,
+  });
+  coordinators.serveSurveys(ports.mailbox);
+  serveLagReads(ports.mailbox, { table: memory.table, reading });
+  return coordinators;
 }
 
 /** Starts the coordinator of a partition that this node leads from now on, if it stores groups or transactions. */

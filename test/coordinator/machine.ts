@@ -30,6 +30,7 @@ import { resolveNode } from '../config/sources.ts';
 import { simKernels } from '../simulation/ports/sim_kernels.ts';
 import { FakeLog } from './fake_log.ts';
 import { GROUP, TOPIC } from './stored_records.ts';
+import { Surveyor } from './surveyor.ts';
 
 /** A call to the coordinator. `answer` is null until it has been answered. */
 export interface Asked<R> {
@@ -61,6 +62,7 @@ export class GroupMachine {
   isMetadataCurrent = true;
   hasRetention = false;
   nowMs: number;
+  readonly surveyor = new Surveyor();
   readonly #coordinators: Coordinators;
   #random = 0;
 
@@ -114,6 +116,7 @@ export class GroupMachine {
       loading: log.tools,
       wake: () => {},
     });
+    this.surveyor.listenTo(this.#coordinators);
     this.lead();
   }
 

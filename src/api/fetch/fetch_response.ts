@@ -3,7 +3,7 @@ import { ErrorCode } from '../../protocol/errors.ts';
 import { FetchResponseWriter } from '../../protocol/fetch_response.ts';
 import { traffic } from '../../shared-memory/topic_traffic.ts';
 import { CurrentLeader, endpointsOf } from '../current_leaders.ts';
-import { TOPIC_IDS_FROM, type FetchPlan } from './fetch_plan.ts';
+import { COMPARING_TOOL, TOPIC_IDS_FROM, type FetchPlan } from './fetch_plan.ts';
 import type { ApiHost } from '../host.ts';
 import type { Request, ResponsePiece } from '../request.ts';
 
@@ -92,7 +92,8 @@ export class FetchResponse {
 /** Adds a partition of a response to the traffic of its topic. */
 function count(plan: FetchPlan, at: number, bytes: number, { traffic: counts }: ApiHost): void {
   const { topic } = plan.topics[plan.topicOf[at]!]!;
-  if (topic === null) return;
+  // Other nodes measure lag and repair logs as tools. They are no consumers.
+  if (topic === null || plan.replicaId === COMPARING_TOOL) return;
   const entry = counts.entryOf(topic.id);
   counts.add(entry, traffic.fetches, 1);
   counts.add(entry, plan.replicaId >= 0 ? traffic.replicationBytesOut : traffic.bytesOut, bytes);

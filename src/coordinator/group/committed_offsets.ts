@@ -59,6 +59,11 @@ export class CommittedOffsets {
     }));
   }
 
+  /** Yields the topics of a group in which clients may read offsets. They may change between two results. */
+  committedTopics(group: string): Iterable<[string, Pick<PartitionOffsets, 'size' | 'committedEntries'>]> {
+    return this.#byGroup.committed(group)?.committedEntries() ?? [];
+  }
+
   /** Returns the newest offset, whether its record is committed or not. */
   newest(group: string, topic: string, partition: number): OffsetFacts | undefined {
     return this.#byGroup.get(group)?.get(topic)?.get(partition);

@@ -28,6 +28,11 @@ export class GroupBudget {
     this.bytesMax = bytesMax;
     this.loadedBytesMax = loadedBytesMax;
   }
+
+  /** New groups or new members are rejected from 1 on. */
+  get usedRatio(): number {
+    return Math.max(this.stored.usedBytes, 2 * this.members.usedBytes) / this.bytesMax;
+  }
 }
 
 /** The share of the budget that the groups of one partition use. */

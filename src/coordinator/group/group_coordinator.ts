@@ -10,6 +10,7 @@ import { BulkWrites } from '../bulk_writes.ts';
 import type { CoordinatorContext } from '../coordinator_kind.ts';
 import type { CoordinatorState } from '../coordinator_state.ts';
 import { RejectionLog } from '../rejection_log.ts';
+import type { CoordinatorRow, GroupTally, Survey, Surveying } from '../survey.ts';
 import { GroupAdministration } from './administration.ts';
 import { joinRejection, syncRejection } from './classic_member.ts';
 import { CommittedOffsets } from './committed_offsets.ts';
@@ -17,6 +18,7 @@ import { FormerRecords } from './former_records.ts';
 import { GroupAccount, type GroupBudget } from './group_budget.ts';
 import { GroupRecordFormat, type GroupRecord, type OffsetRecord } from './group_records.ts';
 import { GroupRegistry } from './group_registry.ts';
+import { surveyGroups } from './group_survey.ts';
 import { Joining } from './joining.ts';
 import { Membership } from './membership.ts';
 import { OffsetCleanup } from './offset_cleanup.ts';
@@ -32,6 +34,7 @@ export interface GroupCoordinatorOptions extends CoordinatorContext<GroupRecord>
   readonly entropy: Entropy;
   readonly log: Log;
   readonly budget: GroupBudget;
+  readonly tally: GroupTally;
   readonly topics: TopicNames;
   readonly verifier: TransactionVerifier;
   readonly config: GroupConfig;
@@ -95,6 +98,11 @@ export class GroupCoordinator implements CoordinatorState<GroupRecord> {
 
   get isTooLarge(): boolean {
     return this.#account.isOverfull;
+  }
+
+  survey(row: CoordinatorRow, survey: Survey): Surveying {
+    const known = { topics: this.#options.topics, deletedTopics: this.#deletedTopics };
+    return surveyGroups({ ...known, groups: this.#groups, offsets: this.#offsets }, row, survey);
   }
 
   topicsDeleted(names: ReadonlySet<string>): void {

@@ -14,7 +14,7 @@ import { fitsWhenEncoded } from './record_text.ts';
 
 export interface GroupKindOptions extends Omit<
   GroupCoordinatorOptions,
-  keyof CoordinatorContext<GroupRecord> | 'budget'
+  keyof CoordinatorContext<GroupRecord> | 'budget' | 'tally'
 > {
   readonly kernels: Kernels;
 }
@@ -23,6 +23,7 @@ export interface GroupKindOptions extends Omit<
 export function groupKind(options: GroupKindOptions): CoordinatorKind<GroupRecord, GroupCoordinator> {
   const { config, kernels, log } = options;
   const budget = new GroupBudget(config);
+  const tally = { rebalances: 0, commits: 0 };
   return {
     words: {
       topic: OFFSETS_TOPIC,
@@ -34,7 +35,7 @@ export function groupKind(options: GroupKindOptions): CoordinatorKind<GroupRecor
     },
     commitTimeoutMs: config.commitTimeoutMs,
     backlogBytesMax: config.bytesMax * BACKLOG_SHARE,
-    create: (context) => new GroupCoordinator({ ...options, ...context, budget }),
+    create: (context) => new GroupCoordinator({ ...options, ...context, budget, tally }),
     apis: groupApis.map((api) => ({
       ...api,
       // The client id of a member is stored with its group.
@@ -42,6 +43,11 @@ export function groupKind(options: GroupKindOptions): CoordinatorKind<GroupRecor
         fitsWhenEncoded(call.client!.clientId, kernels) ? api.execute(call, state) : call.fail(),
     })),
     executors: (partitions) => [listGroups(partitions, log)],
+    *survey(states, survey) {
+      for (const [state, row] of states) yield* state.survey(row, survey);
+      survey.totals.groupTally = { ...tally };
+      survey.totals.groupMemoryRatio = budget.usedRatio;
+    },
   };
 }
 

@@ -11,6 +11,7 @@ import type { RecordSink } from '../coordinator_state.ts';
 import { textBytes } from '../memory_budget.ts';
 import type { RejectionLog } from '../rejection_log.ts';
 import { isTooLarge } from '../record_writer.ts';
+import type { GroupTally } from '../survey.ts';
 import { offsetBytes, type CommittedOffsets } from './committed_offsets.ts';
 import { objectBytes, type GroupAccount } from './group_budget.ts';
 import { offsetRecord, partitionKey, type GroupRecord, type OffsetRecord } from './group_records.ts';
@@ -30,6 +31,7 @@ export interface OffsetCommitsOptions {
   readonly rejections: RejectionLog;
   readonly offsets: CommittedOffsets;
   readonly transactional: TransactionalOffsets;
+  readonly tally: GroupTally;
   readonly records: RecordSink<GroupRecord>;
   readonly topics: TopicNames;
   readonly verifier: TransactionVerifier;
@@ -78,7 +80,7 @@ export class OffsetCommits {
     if (typeof toWrite === 'number') return answerWith(toWrite);
     // A commit can create a group that has offsets but no members.
     groups.getOrCreate(groupId, wallMs);
-    records.writeInParts(toWrite, answerWith);
+    records.writeInParts(toWrite, this.#counting(toWrite.length, answerWith));
   }
 
   /** Has the transaction verified first, unless it is open in this partition already (KIP-890). */
@@ -120,9 +122,17 @@ export class OffsetCommits {
     const wallMs = clock.wallMs();
     const toWrite = this.#recordsOf(request, partitions, wallMs, -1, true);
     if (typeof toWrite === 'number') return answerWith(toWrite);
-    records.writeInTransaction({ id: request.producerId, epoch: request.producerEpoch, guard }, toWrite, answerWith);
+    const producer = { id: request.producerId, epoch: request.producerEpoch, guard };
+    records.writeInTransaction(producer, toWrite, this.#counting(toWrite.length, answerWith));
     // A producer that the leader has rejected creates no group.
     if (transactional.hasGroup(request.groupId)) groups.getOrCreate(request.groupId, wallMs);
+  }
+
+  #counting(offsets: number, answerWith: (errorCode: ErrorCode) => void): (errorCode: ErrorCode) => void {
+    return (errorCode) => {
+      if (errorCode === ErrorCode.NONE) this.#options.tally.commits += offsets;
+      answerWith(errorCode);
+    };
   }
 
   #partitionsOf(request: CommitRequest, usesIds: boolean): Partitions {

@@ -14,15 +14,18 @@ import type { GroupRegistry } from './group_registry.ts';
 import type { TopicNames } from './topic_names.ts';
 import type { TransactionalOffsets } from './transactional_offsets.ts';
 
-export interface OffsetRequestsOptions {
+export interface KnownTopics {
+  readonly topics: TopicNames;
+  /** Names of deleted topics whose offsets are not removed yet. */
+  readonly deletedTopics: ReadonlySet<string>;
+}
+
+export interface OffsetRequestsOptions extends KnownTopics {
   readonly log: Log;
   readonly groups: GroupRegistry;
   readonly offsets: CommittedOffsets;
   readonly transactional: TransactionalOffsets;
   readonly records: RecordSink<GroupRecord>;
-  readonly topics: TopicNames;
-  /** Names of deleted topics whose offsets are not removed yet. */
-  readonly deletedTopics: ReadonlySet<string>;
 }
 
 type FetchedGroup = NonNullable<Encodable<typeof offsetFetchResponse>['groups']>[number];
@@ -123,17 +126,20 @@ export class OffsetRequests {
       return { ...nothingCommitted(partitionIndex), errorCode: ErrorCode.UNSTABLE_OFFSET_COMMIT };
     }
     const facts = offsets.committed(group, topic, partitionIndex);
-    if (facts === undefined || this.#isOfFormerTopic(topic, facts)) return nothingCommitted(partitionIndex);
+    if (facts === undefined || isOfFormerTopic(this.#options, topic, facts)) return nothingCommitted(partitionIndex);
     const { offset: committedOffset, leaderEpoch: committedLeaderEpoch, metadata } = facts;
     return { partitionIndex, committedOffset, committedLeaderEpoch, metadata, errorCode: ErrorCode.NONE };
   }
+}
 
-  /** Whether an offset belongs to a deleted topic of the same name. It has no meaning in the present topic. */
-  #isOfFormerTopic(name: string, { topicId }: OffsetFacts): boolean {
-    const { topics, deletedTopics } = this.#options;
-    const topic = topics.byName(name);
-    return topic !== undefined && (topicId === ZERO_UUID ? deletedTopics.has(name) : topic.id !== topicId);
-  }
+/** Whether an offset belongs to a deleted topic of the same name. It has no meaning in the present topic. */
+export function isOfFormerTopic(
+  { topics, deletedTopics }: KnownTopics,
+  name: string,
+  { topicId }: OffsetFacts,
+): boolean {
+  const topic = topics.byName(name);
+  return topic !== undefined && (topicId === ZERO_UUID ? deletedTopics.has(name) : topic.id !== topicId);
 }
 
 function nothingCommitted(partitionIndex: number): FetchedPartition {

@@ -4,6 +4,7 @@ import type { Log } from '../../port/log.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
 import type { PartitionStalls } from '../coordinator_stalls.ts';
 import type { RecordSink } from '../coordinator_state.ts';
+import type { GroupTally } from '../survey.ts';
 import type { ClassicGroup } from './classic_group.ts';
 import {
   joinRejection,
@@ -23,6 +24,7 @@ export interface RebalancesOptions {
   readonly stalls: PartitionStalls;
   readonly deadlines: Deadlines;
   readonly records: RecordSink<GroupRecord>;
+  readonly tally: GroupTally;
   /** `group.initial.rebalance.delay.ms` */
   readonly initialDelayMs: number;
 }
@@ -113,6 +115,7 @@ export class Rebalances {
     const { rebalance, generation, members, id } = group;
     group.rebalance = null;
     if (rebalance === null) return;
+    this.#options.tally.rebalances++;
     this.#history.completed(id, generation, members.size, rebalance, this.#options.clock.monotonicMs());
   }
 

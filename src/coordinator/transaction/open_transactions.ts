@@ -4,6 +4,7 @@ import type { TopicPartitions } from '../../partition/transaction_verifier.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
 import type { CoordinatorContext } from '../coordinator_kind.ts';
 import type { Settled } from '../coordinator_state.ts';
+import type { Surveying, SurveyTotals, TransactionTally } from '../survey.ts';
 import { completed, decideFence, fencedForGood } from './ending.ts';
 import type { PendingMarkers } from './marker_sender.ts';
 import { isOpen, NO_PRODUCER_ID, type Transaction } from './transaction.ts';
@@ -48,10 +49,15 @@ export class OpenTransactions {
     this.#completed = onCompleted;
   }
 
-  /** Writes the next state of an id, and continues from whatever the log makes of it. */
-  write(id: string, next: Transaction, settled: Settled = ignore): void {
+  /**
+   * Writes the next state of an id, and continues from whatever the log makes of it.
+   *
+   * @param counted what the record adds to, once it is committed
+   */
+  write(id: string, next: Transaction, settled: Settled = ignore, counted?: keyof TransactionTally): void {
     this.#context.records.write([{ transactionalId: id, transaction: next }], settled, (errorCode) => {
       if (errorCode !== ErrorCode.NONE) this.#rejected(id, errorCode);
+      else if (counted !== undefined) this.#host.tally[counted]++;
       this.advance(id);
     });
   }
@@ -72,7 +78,12 @@ export class OpenTransactions {
     const dueMs = Math.max(progress.pausedUntilMs, isOngoing ? timeoutAtMs(current) : -Infinity);
     if (dueMs > clock.monotonicMs()) return progress.deadline.set(dueMs);
     if (isOngoing) return this.#abort(id, current, progress, NO_PRODUCER_ID);
-    this.write(id, completed(current, momentNow(clock)));
+    this.write(
+      id,
+      completed(current, momentNow(clock)),
+      ignore,
+      current.phase === 'PrepareCommit' ? 'commits' : 'aborts',
+    );
     if (store.latest(id) !== current) this.#completed(id);
   }
 
@@ -80,6 +91,18 @@ export class OpenTransactions {
   unmarked(id: string, transaction: Transaction): readonly TopicPartitions[] {
     const progress = this.#progress.get(id);
     return progress?.marked === transaction ? (progress.markers?.remaining() ?? []) : transaction.partitions.topics;
+  }
+
+  /** Notes the age of the oldest transaction that is not complete. */
+  *survey(totals: SurveyTotals): Surveying {
+    const nowMs = this.#host.clock.monotonicMs();
+    for (const id of this.#progress.keys()) {
+      const current = this.#store.latest(id);
+      if (current !== undefined && isOpen(current) && current.started.wallMs >= 0) {
+        totals.oldestTransactionMs = Math.max(totals.oldestTransactionMs, nowMs - current.started.monotonicMs);
+      }
+      yield 2;
+    }
   }
 
   close(): void {
@@ -142,6 +165,7 @@ export class OpenTransactions {
     }
     this.write(id, fence?.kind === 'write' ? fence.next : fencedForGood(current, now), (errorCode) => {
       if (errorCode !== ErrorCode.NONE) return;
+      this.#host.tally.timeouts++;
       const fields = { transactionalId: id, producerId: String(current.producerId), timeoutMs: current.timeoutMs };
       log.info('a transaction is aborted because its producer has not ended it within transaction.timeout.ms', fields);
     });

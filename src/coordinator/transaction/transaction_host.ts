@@ -5,6 +5,7 @@ import type { Clock } from '../../port/clock.ts';
 import type { Kernels } from '../../port/kernels.ts';
 import type { Log } from '../../port/log.ts';
 import type { Patterns } from '../../port/patterns.ts';
+import type { TransactionTally } from '../survey.ts';
 import type { MarkerSender } from './marker_sender.ts';
 import type { Moment } from './transaction.ts';
 
@@ -15,6 +16,7 @@ export interface TransactionHost {
   readonly log: Log;
   readonly patterns: Patterns;
   readonly config: TransactionConfig;
+  readonly tally: TransactionTally;
   readonly markers: MarkerSender;
   readonly producerIds: Pick<ProducerIds, 'next'>;
   /** Returns the cluster's level of `transaction.version`. */

@@ -1,5 +1,6 @@
 import { TRANSACTIONS_TOPIC } from '../../metadata/topic_image.ts';
 import type { CoordinatorKind } from '../coordinator_kind.ts';
+import { addCount } from '../survey.ts';
 import { transactionApis } from './transaction_apis.ts';
 import { TransactionBudget } from './transaction_budget.ts';
 import { TransactionCoordinator } from './transaction_coordinator.ts';
@@ -8,7 +9,10 @@ import { listTransactions } from './transaction_listing.ts';
 import type { TransactionRecord } from './transaction_records.ts';
 
 /** Returns what makes a shard coordinate the transactions of its partitions of `__transaction_state`. */
-export function transactionKind(host: TransactionHost): CoordinatorKind<TransactionRecord, TransactionCoordinator> {
+export function transactionKind(
+  options: Omit<TransactionHost, 'tally'>,
+): CoordinatorKind<TransactionRecord, TransactionCoordinator> {
+  const host = { ...options, tally: { commits: 0, aborts: 0, timeouts: 0 } };
   const budget = new TransactionBudget(host.config);
   return {
     words: {
@@ -24,6 +28,14 @@ export function transactionKind(host: TransactionHost): CoordinatorKind<Transact
     create: (context) => new TransactionCoordinator(context, host, budget),
     apis: transactionApis(host),
     executors: (partitions) => [listTransactions(partitions, host)],
+    *survey(states, { totals }) {
+      for (const [{ store, open }] of states) {
+        for (const [phase, ids] of Object.entries(store.phases)) addCount(totals.transactionalIds, phase, ids);
+        yield* open.survey(totals);
+      }
+      totals.transactionTally = { ...host.tally };
+      totals.transactionMemoryRatio = budget.usedBytes / budget.bytesMax;
+    },
   };
 }
 

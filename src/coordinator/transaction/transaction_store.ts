@@ -2,6 +2,7 @@ import { ErrorCode } from '../../protocol/errors.ts';
 import type { CoordinatorContext } from '../coordinator_kind.ts';
 import type { Settled } from '../coordinator_state.ts';
 import { MemoryAccount } from '../memory_budget.ts';
+import { addCount, type Counts } from '../survey.ts';
 import { TimelineMap } from '../timeline.ts';
 import type { Producer, Transaction } from './transaction.ts';
 import { memoryOf, type TransactionBudget } from './transaction_budget.ts';
@@ -9,6 +10,8 @@ import { batchBytesBound, type TransactionRecord } from './transaction_records.t
 
 /** The transactional ids of one partition of `__transaction_state`, and the limits on what they may store. */
 export class TransactionStore {
+  /** The number of ids in each phase, by their latest states. */
+  readonly phases: Counts = {};
   readonly #context: CoordinatorContext<TransactionRecord>;
   readonly #budget: TransactionBudget;
   readonly #states: TimelineMap<string, Transaction>;
@@ -23,6 +26,8 @@ export class TransactionStore {
     this.#account = new MemoryAccount(budget);
     this.#states = new TimelineMap(context.timeline, (id, old, now) => {
       this.#account.add(memoryOf(id, now) - memoryOf(id, old));
+      if (old !== undefined) addCount(this.phases, old.phase, -1);
+      if (now !== undefined) addCount(this.phases, now.phase, 1);
       if (old?.producerId === now?.producerId) return;
       if (old !== undefined) this.#firstEpochs.delete(old.producerId);
       // In another phase, the producer id comes from a prepare record, which may have been loaded.

@@ -24,6 +24,7 @@ import { dispatchTo } from '../../calls/partial_dispatch.ts';
 import { resolveNode } from '../../config/sources.ts';
 import { simKernels } from '../../simulation/ports/sim_kernels.ts';
 import { FakeLog } from '../fake_log.ts';
+import { Surveyor } from '../surveyor.ts';
 
 export const ID = 'payments';
 export const TIMEOUT_MS = 60_000;
@@ -62,6 +63,7 @@ export class TransactionMachine {
   nowMs = 1_000_000;
   wallOffsetMs = 1_700_000_000_000;
   #nextProducerId = 100n;
+  readonly surveyor = new Surveyor();
   readonly #coordinators: Coordinators;
 
   constructor(config: Partial<TransactionConfig> = {}) {
@@ -104,6 +106,7 @@ export class TransactionMachine {
       isMetadataCurrent: () => true,
       wake: () => {},
     });
+    this.surveyor.listenTo(this.#coordinators);
     this.failOver();
   }
 

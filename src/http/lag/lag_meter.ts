@@ -1,0 +1,216 @@
+import type { SurveyedGroup } from '../../coordinator/survey.ts';
+import type { Decompressor } from '../../log/decompressor.ts';
+import type { TopicImage } from '../../metadata/topic_image.ts';
+import type { Clock } from '../../port/clock.ts';
+import { firstUnread, type Unread } from './first_unread.ts';
+import type { Leader, LogEnds, Partition } from './leader.ts';
+
+export interface LagMeterOptions {
+  readonly clock: Pick<Clock, 'monotonicMs' | 'wallMs'>;
+  readonly codecs: Decompressor;
+  readonly topicById: (id: string) => TopicImage | undefined;
+  /** Returns the same object for all partitions of a node, and null for a partition without a leader. */
+  readonly leaderOf: (partition: Partition) => Leader | null;
+}
+
+export interface MeasuredGroup extends Omit<SurveyedGroup, 'topics'> {
+  readonly topics: readonly { readonly topic: TopicImage; readonly lags: readonly Lag[] }[];
+}
+
+/** The lag of one group in one partition. Null means that a value is not known. */
+export class Lag {
+  readonly partition: number;
+  readonly committed: number;
+  records: number | null = null;
+  seconds: number | null = null;
+  /** Offsets between the committed one and the start of the log. */
+  removed = 0;
+  /** What the log had at the committed offset. It holds until the group commits another, or the log changes. */
+  unread: Unread | null = null;
+  /** True if `unread` was found below the last stable offset, where no abort can take it away. */
+  isStable = false;
+  /** Monotonic time of the last read for this lag. */
+  readMs = -Infinity;
+
+  constructor(partition: number, committed: number) {
+    this.partition = partition;
+    this.committed = committed;
+  }
+}
+
+/** A partition, with the lags of all groups in it. */
+interface Watched extends Partition {
+  readonly lags: Lag[];
+  ends: LogEnds | null;
+}
+
+/** What one leader may still be asked for in a round. */
+interface Allowance {
+  reads: number;
+  bytes: number;
+  readonly untilMs: number;
+}
+
+/** The lags of a partition that have the same first unread record. */
+interface Search {
+  readonly partition: Watched;
+  readonly from: number;
+  readonly lags: Lag[];
+  /** The earliest of its lags. */
+  readMs: number;
+}
+
+/**
+ * Turns committed offsets into lags, round by round. A round asks each leader where its logs end, and then reads the first
+ * unread records that it does not know from earlier rounds. Reads are limited: those that have waited longest come first.
+ */
+export class LagMeter {
+  readonly #options: LagMeterOptions;
+  #last: readonly MeasuredGroup[] = [];
+
+  constructor(options: LagMeterOptions) {
+    this.#options = options;
+  }
+
+  /** Call it when the offsets have just been read, and not again before it has finished. */
+  async measure(groups: readonly SurveyedGroup[]): Promise<readonly MeasuredGroup[]> {
+    const { clock, leaderOf } = this.#options;
+    const wallMs = clock.wallMs();
+    const watched = new Map<TopicImage, Map<number, Watched>>();
+    const last = new Map(this.#last.map((group) => [group.id, group]));
+    const measured = groups.map((group) => this.#prepare(group, last.get(group.id), watched));
+    const partitions = [...watched.values()].flatMap((ofTopic) => [...ofTopic.values()]);
+    const byLeader = Map.groupBy(partitions, leaderOf);
+    byLeader.delete(null);
+    const share = 1 / byLeader.size;
+    await Promise.all(Array.from(byLeader, ([leader, led]) => this.#ask(leader!, led, share)));
+    for (const { lags, ends } of partitions) for (const lag of lags) settle(lag, ends, wallMs);
+    return (this.#last = measured);
+  }
+
+  #prepare(
+    group: SurveyedGroup,
+    last: MeasuredGroup | undefined,
+    watched: Map<TopicImage, Map<number, Watched>>,
+  ): MeasuredGroup {
+    const nowMs = this.#options.clock.monotonicMs();
+    const lastLags = new Map(last?.topics.map(({ topic, lags }) => [topic.id, lags]));
+    const topics = group.topics.flatMap(({ topicId, partitions, offsets }) => {
+      const topic = this.#options.topicById(topicId);
+      if (topic === undefined) return [];
+      if (!watched.has(topic)) watched.set(topic, new Map());
+      const ofTopic = watched.get(topic)!;
+      const earlier = new Map(lastLags.get(topicId)?.map((lag) => [lag.partition, lag]));
+      const lags = partitions.map((index, at) => {
+        const lag = new Lag(index, offsets[at]!);
+        inherit(lag, earlier.get(index), nowMs);
+        if (!ofTopic.has(index)) ofTopic.set(index, { topic, index, lags: [], ends: null });
+        ofTopic.get(index)!.lags.push(lag);
+        return lag;
+      });
+      return [{ topic, lags }];
+    });
+    return { ...group, topics };
+  }
+
+  async #ask(leader: Leader, partitions: readonly Watched[], share: number): Promise<void> {
+    const { clock } = this.#options;
+    const ends = await leader.ends(partitions);
+    for (const [at, partition] of partitions.entries()) partition.ends = ends[at] ?? null;
+    const nowMs = clock.monotonicMs();
+    const searches = partitions.flatMap((partition) => searchesIn(partition, nowMs));
+    searches.sort((one, other) => (one.readMs === other.readMs ? 0 : one.readMs - other.readMs));
+    const allowance = { reads: ROUND_READS * share, bytes: ROUND_BYTES * share, untilMs: nowMs + ROUND_MS };
+    for (const search of searches) {
+      if (!this.#allows(allowance)) return;
+      const unread = await this.#search(leader, search, allowance);
+      for (const lag of search.lags) {
+        lag.unread = unread;
+        lag.isStable = unread !== null && unread.offset < search.partition.ends!.lastStableOffset;
+        lag.seconds = null;
+        lag.readMs = clock.monotonicMs();
+      }
+    }
+  }
+
+  /** Returns null if nothing could be read. A long run of aborted records is passed over several rounds. */
+  async #search(leader: Leader, { partition, from }: Search, allowance: Allowance): Promise<Unread | null> {
+    const { lastStableOffset, highWatermark } = partition.ends!;
+    let unread: Unread | null = null;
+    for (let reads = 0, offset = from; reads < SEARCH_READS_MAX && this.#allows(allowance); reads++) {
+      const bytes = reads === 0 ? FIRST_READ_BYTES : FURTHER_READ_BYTES;
+      const batches = await leader.read(partition, { offset, isStable: offset < lastStableOffset, bytes });
+      allowance.reads--;
+      if (batches === null) break;
+      allowance.bytes -= batches.bytes.length;
+      unread = await firstUnread(batches, offset, this.#options.codecs);
+      if (unread.timestamp !== null || unread.offset === offset || unread.offset >= highWatermark) break;
+      offset = unread.offset;
+    }
+    return unread;
+  }
+
+  #allows({ reads, bytes, untilMs }: Allowance): boolean {
+    return reads > 0 && bytes > 0 && this.#options.clock.monotonicMs() < untilMs;
+  }
+}
+
+/** Passes on what the round before has found. After a commit, the last age stands in until the next read. */
+function inherit(lag: Lag, earlier: Lag | undefined, nowMs: number): void {
+  if (earlier === undefined) return;
+  lag.readMs = earlier.readMs;
+  lag.isStable = earlier.isStable;
+  if (earlier.committed === lag.committed) lag.unread = earlier.unread;
+  const isRecent = nowMs - earlier.readMs < STAND_IN_MS_MAX;
+  if (isRecent && earlier.seconds !== 0 && earlier.committed <= lag.committed) lag.seconds = earlier.seconds;
+}
+
+/** Returns the reads that the lags of a partition need, and drops findings that the log has outdated. */
+function searchesIn(partition: Watched, nowMs: number): Search[] {
+  if (partition.ends === null) return [];
+  const { logStartOffset, highWatermark } = partition.ends;
+  const searches = new Map<number, Search>();
+  for (const lag of partition.lags) {
+    const known = lag.unread?.offset ?? logStartOffset;
+    if (known < logStartOffset || known > highWatermark) lag.unread = null;
+    const from = Math.max(lag.unread?.offset ?? lag.committed, logStartOffset);
+    // Compaction can take away a record that was found.
+    const isSettled = lag.isStable && (lag.unread?.timestamp ?? null) !== null && nowMs - lag.readMs < READ_AGAIN_MS;
+    if (from >= highWatermark || isSettled) continue;
+    const search = searches.get(from) ?? { partition, from, lags: [], readMs: Infinity };
+    searches.set(from, search);
+    search.lags.push(lag);
+    search.readMs = Math.min(search.readMs, lag.readMs);
+  }
+  return [...searches.values()];
+}
+
+function settle(lag: Lag, ends: LogEnds | null, wallMs: number): void {
+  // Beyond the end, `auto.offset.reset` of the consumer decides what is unread.
+  if (ends === null || lag.committed > ends.highWatermark) {
+    lag.seconds = null;
+    return;
+  }
+  const { unread, committed } = lag;
+  lag.removed = Math.max(0, ends.logStartOffset - committed);
+  lag.records = Math.max(0, ends.highWatermark - Math.max(unread?.offset ?? committed, ends.logStartOffset));
+  const timestamp = unread?.timestamp ?? null;
+  if (lag.records === 0) lag.seconds = 0;
+  else if (timestamp !== null) lag.seconds = ageSeconds(timestamp, wallMs);
+}
+
+function ageSeconds(timestamp: number, wallMs: number): number | null {
+  return timestamp < 0 || timestamp > wallMs + CLOCK_SKEW_MS_MAX ? null : Math.max(0, wallMs - timestamp) / 1000;
+}
+
+/** The limits of one round. The leaders get equal shares of the first two. */
+const ROUND_READS = 500;
+const ROUND_BYTES = 16 * 1024 * 1024;
+const ROUND_MS = 3000;
+const SEARCH_READS_MAX = 8;
+const FIRST_READ_BYTES = 4096;
+const FURTHER_READ_BYTES = 256 * 1024;
+const READ_AGAIN_MS = 60_000;
+const STAND_IN_MS_MAX = 120_000;
+/** A timestamp that is further in the future says nothing about how long its record has waited. */
+const CLOCK_SKEW_MS_MAX = 60_000;

@@ -1,0 +1,47 @@
+import { LAG_METRICS } from '../../metrics/coordinator_metrics.ts';
+import { replicaState, RowSnapshot } from '../../shared-memory/partition_table.ts';
+import type { HttpHost, HttpPart } from '../http_part.ts';
+import type { ObservedNode } from '../observed_node.ts';
+import type { MeasuredGroup } from './lag_meter.ts';
+import { writeGroups, writeTotals } from './lag_samples.ts';
+import type { Sample } from './node_sampler.ts';
+import { Rounds } from './rounds.ts';
+
+/** The metrics of groups, their lag, and transactions. The first scrape starts the rounds, and has none of them. */
+export function lagPart(host: HttpHost): HttpPart {
+  const { clock, log } = host;
+  const intervalMs = 5000;
+  let sampler: (() => Promise<Sample>) | undefined;
+  const take = async (): Promise<Sample> => {
+    sampler ??= (await import('./node_sampler.ts')).nodeSampler(host, host.node!);
+    return sampler();
+  };
+  const rounds = new Rounds({ clock, log, intervalMs, take });
+  return {
+    *collect(exposition) {
+      const { node } = host;
+      if (node === null) return;
+      const sample = rounds.latest();
+      if (sample === null) return;
+      const groups = stillHere(sample.groups, node);
+      exposition.single(LAG_METRICS.age, Math.round(clock.monotonicMs() - sample.takenMs) / 1000);
+      if (sample.totals !== null) writeTotals(exposition, sample.totals, groups);
+      yield* writeGroups(exposition, groups);
+    },
+  };
+}
+
+/** Drops the groups that another node has taken over since the sample, so that no sum counts them twice, and deleted topics. */
+function stillHere(groups: readonly MeasuredGroup[], node: ObservedNode): MeasuredGroup[] {
+  const image = node.image();
+  const now = new RowSnapshot();
+  return groups
+    .filter(
+      ({ row }) =>
+        node.table.snapshot(row.slot, now) && now.rowEpoch === row.rowEpoch && now.state === replicaState.leader,
+    )
+    .map((group) => ({
+      ...group,
+      topics: group.topics.filter(({ topic }) => image.topicById(topic.id) !== undefined),
+    }));
+}

@@ -1,0 +1,128 @@
+import type { Counts, SurveyTotals } from '../../coordinator/survey.ts';
+import { PHASES } from '../../coordinator/transaction/transaction.ts';
+import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../metadata/topic_image.ts';
+import {
+  COORDINATOR_METRICS,
+  GROUP_METRICS,
+  LAG_METRICS,
+  TRANSACTION_METRICS,
+} from '../../metrics/coordinator_metrics.ts';
+import type { Exposition } from '../../metrics/exposition.ts';
+import type { Metric } from '../../metrics/metric.ts';
+import { LINES_A_PIECE } from '../samples/pieces.ts';
+import type { Lag, MeasuredGroup } from './lag_meter.ts';
+
+/** Writes the series that name a group, and yields after each piece. */
+export function* writeGroups(exposition: Exposition, groups: readonly MeasuredGroup[]): Iterable<void> {
+  let lines = 0;
+  const isPieceFull = (): boolean => ++lines % LINES_A_PIECE === 0;
+  const ofTopics = groups.flatMap(({ id, topics }) =>
+    topics.map(({ topic, lags }) => ({ id, name: topic.name, lags })),
+  );
+  for (const [metric, valueOf] of BY_PARTITION) {
+    if (!exposition.begin(metric)) continue;
+    for (const { id, name, lags } of ofTopics) {
+      for (const lag of lags) {
+        const value = valueOf(lag);
+        if (value === null) continue;
+        exposition.sample(value, id, name, lag.partition);
+        if (isPieceFull()) yield;
+      }
+    }
+  }
+  for (const [metric, valueOf] of BY_TOPIC) {
+    if (!exposition.begin(metric)) continue;
+    for (const { id, name, lags } of ofTopics) {
+      const sum = lags.reduce((before, lag) => before + (valueOf(lag) ?? NaN), 0);
+      if (!Number.isNaN(sum)) exposition.sample(sum, id, name);
+      if (isPieceFull()) yield;
+    }
+  }
+  for (const [metric, sampleOf] of BY_GROUP) {
+    if (!exposition.begin(metric)) continue;
+    for (const group of groups) {
+      exposition.sample(...sampleOf(group));
+      if (isPieceFull()) yield;
+    }
+  }
+}
+
+/** Writes the sums of the node. */
+export function writeTotals(
+  exposition: Exposition,
+  shards: readonly SurveyTotals[],
+  groups: readonly MeasuredGroup[],
+): void {
+  const sum = (valueOf: (shard: SurveyTotals) => number | undefined): number =>
+    shards.reduce((before, shard) => before + (valueOf(shard) ?? 0), 0);
+  const most = (valueOf: (shard: SurveyTotals) => number): number => Math.max(0, ...shards.map(valueOf));
+  const byState = (
+    states: readonly string[],
+    countsOf: (shard: SurveyTotals) => Counts | undefined,
+    ...labels: string[]
+  ): void => {
+    for (const state of states) {
+      const count = sum((shard) => countsOf(shard)?.[state]);
+      exposition.sample(count, ...labels, state);
+    }
+  };
+  const labelled = (metric: Metric, values: Counts): void => {
+    exposition.begin(metric);
+    for (const [label, value] of Object.entries(values)) exposition.sample(value, label);
+  };
+
+  const unlisted = sum((shard) => shard.unlistedOffsets);
+  const unknown = { records: unlisted, seconds: unlisted };
+  for (const { topics } of groups) {
+    for (const { lags } of topics) {
+      for (const { records, seconds } of lags) {
+        if (records === null) unknown.records++;
+        if (seconds === null) unknown.seconds++;
+      }
+    }
+  }
+  labelled(LAG_METRICS.unknown, unknown);
+
+  exposition.begin(GROUP_METRICS.groups);
+  byState(GROUP_STATES, (shard) => shard.groups);
+  exposition.begin(TRANSACTION_METRICS.ids);
+  byState(PHASES, (shard) => shard.transactionalIds);
+  exposition.begin(COORDINATOR_METRICS.partitions);
+  byState(COORDINATOR_STATES, (shard) => shard.partitions[OFFSETS_TOPIC], 'groups');
+  byState(COORDINATOR_STATES, (shard) => shard.partitions[TRANSACTIONS_TOPIC], 'transactions');
+  const ofGroups = most((shard) => shard.groupMemoryRatio);
+  labelled(COORDINATOR_METRICS.memory, {
+    groups: ofGroups,
+    transactions: most((shard) => shard.transactionMemoryRatio),
+  });
+  const commit = sum((shard) => shard.transactionTally.commits);
+  labelled(TRANSACTION_METRICS.completed, { commit, abort: sum((shard) => shard.transactionTally.aborts) });
+  exposition.single(TRANSACTION_METRICS.oldest, Math.round(most((shard) => shard.oldestTransactionMs)) / 1000);
+  for (const [metric, valueOf] of SUMS) exposition.single(metric, sum(valueOf));
+}
+
+type OfLag = readonly [Metric, (lag: Lag) => number | null];
+
+const BY_PARTITION: readonly OfLag[] = [
+  [LAG_METRICS.offset, (lag) => lag.committed],
+  [LAG_METRICS.lag, (lag) => lag.records],
+  [LAG_METRICS.lagSeconds, (lag) => lag.seconds],
+  [LAG_METRICS.removed, (lag) => (lag.removed > 0 ? lag.removed : null)],
+];
+const BY_TOPIC: readonly OfLag[] = [
+  [LAG_METRICS.offsetSum, (lag) => lag.committed],
+  [LAG_METRICS.lagSum, (lag) => lag.records],
+];
+const BY_GROUP: readonly (readonly [Metric, (group: MeasuredGroup) => [value: number, ...labels: string[]]])[] = [
+  [GROUP_METRICS.members, ({ members, id }) => [members, id]],
+  [GROUP_METRICS.state, ({ id, phase }) => [1, id, phase]],
+  [GROUP_METRICS.generation, ({ generation, id }) => [generation, id]],
+];
+const SUMS: readonly (readonly [Metric, (shard: SurveyTotals) => number])[] = [
+  [GROUP_METRICS.offsets, (shard) => shard.offsets],
+  [GROUP_METRICS.rebalances, (shard) => shard.groupTally.rebalances],
+  [GROUP_METRICS.commits, (shard) => shard.groupTally.commits],
+  [TRANSACTION_METRICS.timeouts, (shard) => shard.transactionTally.timeouts],
+];
+const GROUP_STATES = ['Empty', 'PreparingRebalance', 'CompletingRebalance', 'Stable'];
+const COORDINATOR_STATES = ['loading', 'serving', 'failed'];

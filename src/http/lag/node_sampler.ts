@@ -1,0 +1,44 @@
+import type { SurveyTotals } from '../../coordinator/survey.ts';
+import { createCodecs } from '../../platform/codecs.ts';
+import { FastPaths, newFastPathState } from '../../platform/fast_paths.ts';
+import type { HttpHost } from '../http_part.ts';
+import type { ObservedNode } from '../observed_node.ts';
+import type { BrokerClient } from './broker_client.ts';
+import { LagMeter, type MeasuredGroup } from './lag_meter.ts';
+import { OwnShards } from './own_shards.ts';
+
+/** What one round has found. */
+export interface Sample {
+  /** Monotonic time at which the round began. */
+  readonly takenMs: number;
+  readonly groups: readonly MeasuredGroup[];
+  /** By shard. Null unless all have answered. */
+  readonly totals: readonly SurveyTotals[] | null;
+}
+
+/** Returns the function that does one round. The client is loaded only once the cluster has another broker. */
+export function nodeSampler(host: HttpHost, node: ObservedNode): () => Promise<Sample> {
+  const { clock } = host;
+  const { nodeId } = node.config;
+  const own = new OwnShards(node, host.mailboxes, clock);
+  let client: BrokerClient | null = null;
+  const meter = new LagMeter({
+    clock,
+    codecs: createCodecs(new FastPaths(newFastPathState(false), null), null),
+    topicById: (id) => node.image().topicById(id),
+    leaderOf: ({ topic, index }) => {
+      const slot = topic.slotOf(index);
+      const leaderId = slot < 0 ? -1 : node.columns.leaderOf(slot);
+      return leaderId === nodeId ? own : leaderId < 0 ? null : (client?.leader(leaderId) ?? null);
+    },
+  });
+  return async () => {
+    const takenMs = clock.monotonicMs();
+    const { groups, totals } = await own.survey();
+    if (groups.length > 0 && node.image().cluster.brokers.size > 1) {
+      client ??= new (await import('./broker_client.ts')).BrokerClient(host, node);
+      client.refresh();
+    }
+    return { takenMs, totals, groups: await meter.measure(groups) };
+  };
+}
