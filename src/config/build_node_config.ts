@@ -42,6 +42,7 @@ export interface MachineFacts {
 /** Facts about this start that are no keys. See `NodeConfig`. */
 export interface StartFacts {
   readonly newClusterId: string | null;
+  readonly isInImage: boolean;
   readonly commandArguments: readonly string[];
   readonly jaasFile: JaasFile | null;
 }
@@ -72,7 +73,7 @@ export function defaultShards(cores: number): number {
 export function buildNodeConfig(
   values: ConfigValues,
   machine: MachineFacts,
-  { newClusterId, commandArguments, jaasFile }: StartFacts,
+  { newClusterId, isInImage, commandArguments, jaasFile }: StartFacts,
   findings: Findings,
 ): NodeConfig | null {
   const errorsBefore = findings.errors.length;
@@ -115,6 +116,7 @@ export function buildNodeConfig(
     },
     joining,
     newClusterId,
+    isInImage,
     commandArguments,
     network,
     quotas: readQuotaConfig(values),

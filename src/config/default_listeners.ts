@@ -93,7 +93,7 @@ function set(merged: Map<string, ConfigEntry>, name: string, text: string, origi
 }
 
 /** Returns an empty host for `0.0.0.0` and `::`, because the listener then advertises the name of the machine. */
-function listenerHost(host: string): string {
+export function listenerHost(host: string): string {
   if (isEveryAddress(host)) return '';
   return host.includes(':') && !host.startsWith('[') ? `[${host}]` : host;
 }

@@ -1,3 +1,4 @@
+import { IMAGE_VARIABLE } from './image.ts';
 import { namesJaasFile } from './jaas.ts';
 import type { ConfigEntry } from './origin.ts';
 import { UnreadableFile, type SecretSource } from './secrets.ts';
@@ -31,6 +32,7 @@ export function readEnvironment(variables: Readonly<Record<string, string | unde
   for (const variable of Object.keys(variables).sort()) {
     const text = variables[variable];
     if (text === undefined || (variable === 'KAFKA_OPTS' && namesJaasFile(text))) continue;
+    if (variable === IMAGE_VARIABLE || isServiceLink(variable, variables)) continue;
     if (isScriptVariable(variable)) ignored.push(variable);
     else if (variable.startsWith('KAFKA_') && variable.length > 6) {
       entries.push({
@@ -50,11 +52,17 @@ export function readEnvironment(variables: Readonly<Record<string, string | unde
 /**
  * Returns the entry that one of the image's variables for stores stands for, such as `KAFKA_SSL_KEYSTORE_FILENAME`, or a
  * warning if it cannot be used. Returns any other entry as it is.
+ *
+ * @param root what goes in front of the image's paths
  */
-export function withSecretsOfImage(entry: ConfigEntry, source: Pick<SecretSource, 'readText'>): ConfigEntry | string {
+export function withSecretsOfImage(
+  entry: ConfigEntry,
+  source: Pick<SecretSource, 'readText'>,
+  root: string,
+): ConfigEntry | string {
   const name = keysOfFiles.get(entry.name);
   if (name === undefined) return entry;
-  const path = `${SECRETS_OF_IMAGE}/${entry.text}`;
+  const path = `${root}${SECRETS_OF_IMAGE}/${entry.text}`;
   if (name.endsWith('.location')) return { ...entry, name, text: path };
   const text = source.readText(path);
   if (text instanceof UnreadableFile) {
@@ -73,6 +81,17 @@ const keysOfFiles: ReadonlyMap<string, string> = new Map([
   ['ssl.truststore.filename', 'ssl.truststore.location'],
   ['ssl.truststore.credentials', 'ssl.truststore.password'],
 ]);
+
+/** Whether Kubernetes has set the variable because a Service has a name such as `kafka` or `millrace-headless`. */
+function isServiceLink(variable: string, variables: Readonly<Record<string, string | undefined>>): boolean {
+  return [...variable.matchAll(SERVICE_SUFFIX)].some(
+    ({ index }) => variables[`${variable.slice(0, index)}_SERVICE_HOST`] !== undefined,
+  );
+}
+
+/** Matches in front of each suffix, because the names of services and ports can contain the same words. */
+const SERVICE_SUFFIX =
+  /(?=_(?:SERVICE_HOST|SERVICE_PORT(?:_\w+)?|PORT(?:_\d+_(?:TCP|UDP|SCTP)(?:_PROTO|_PORT|_ADDR)?)?)$)/g;
 
 function isScriptVariable(variable: string): boolean {
   return scriptVariables.some((name) => (name.endsWith('_') ? variable.startsWith(name) : variable === name));

@@ -37,6 +37,8 @@ export interface NodeConfig {
    * means a random id.
    */
   readonly newClusterId: string | null;
+  /** Whether the node runs in the container image, which formats empty directories as Kafka's does. */
+  readonly isInImage: boolean;
   /**
    * The arguments of the command line that give this configuration: `--config`, `server.properties`. For messages that
    * contain a command.

@@ -3,6 +3,7 @@ import type { ConfigKey } from './config_key.ts';
 import { addDefaultListeners } from './default_listeners.ts';
 import { readEnvironment, withSecretsOfImage } from './environment.ts';
 import { HTTP_LISTENER } from './http_config.ts';
+import { addImageDirectory, addImageListeners, asLinesOfFile, imageRootOf } from './image.ts';
 import { jaasFileOf } from './jaas.ts';
 import { findNodeKey, NODE_KEYS } from './keys.ts';
 import { STORED_KEYS } from './keys/replication.ts';
@@ -97,7 +98,7 @@ export function resolveConfig(sources: ConfigSources): ResolvedConfig {
   if (newClusterId !== null) reportQuotedClusterId(newClusterId, findings);
   const commandArguments = commandArgumentsOf(sources);
   const jaasFile = jaasFileOf(sources.environment['KAFKA_OPTS'], sources.secrets);
-  const start = { newClusterId, commandArguments, jaasFile };
+  const start = { newClusterId, isInImage: imageRootOf(sources.environment) !== null, commandArguments, jaasFile };
   const node = buildNodeConfig(values, sources.machine, start, findings);
   if (node !== null) checkLockOut(values, node, findings);
   warnOfMissingListeners(values, listenerSettings, node, findings);
@@ -136,32 +137,35 @@ function commandArgumentsOf({ file, commandLine }: ConfigSources): readonly stri
 /** Returns the entry with the highest priority for each key, with references to secrets resolved. */
 function mergeLayers(sources: ConfigSources, findings: Findings): ReadonlyMap<string, ConfigEntry> {
   const merged = new Map<string, ConfigEntry>();
-  if (sources.file !== null) mergeFile(sources.file, sources.secrets, merged, findings);
+  const root = imageRootOf(sources.environment);
+  const lines = sources.file === null ? [] : readFile(sources.file, findings);
   const { entries, ignored } = readEnvironment(sources.environment);
+  const ofImage = root === null ? [] : asLinesOfFile(entries);
+  const providers = readSecretProviders([...lines, ...ofImage], findings);
+  const withSecrets = (entry: ConfigEntry): ConfigEntry | [] =>
+    putSecretsIn(entry, providers, sources.secrets, findings) ?? [];
+  for (const entry of lines.flatMap(withSecrets)) merged.set(entry.name, entry);
+  const variables = root === null ? entries : ofImage.flatMap(withSecrets);
   if (ignored.length > 0) {
     findings.warnings.push(`these variables only affect Apache Kafka's scripts and are ignored: ${ignored.join(', ')}`);
   }
   // The variables come in the order of their names, so `…_LOCATION` overrides `…_FILENAME`, and `…_PASSWORD` `…_CREDENTIALS`.
-  for (const entry of entries.map((one) => withSecretsOfImage(one, sources.secrets))) {
+  for (const entry of variables.map((one) => withSecretsOfImage(one, sources.secrets, root ?? ''))) {
     if (typeof entry === 'string') findings.warnings.push(entry);
     else merged.set(entry.name, entry);
   }
   for (const entry of sources.commandLine) merged.set(entry.name, entry);
-  addDefaultListeners(sources, merged, findings);
+  if (root !== null) addImageDirectory(root, sources.secrets, merged);
+  addDefaultListeners(root === null ? sources : addImageListeners(sources, merged), merged, findings);
   addSecureConfigs(merged, sources.environment['KAFKA_OPTS'], findings);
   return merged;
 }
 
-function mergeFile(
-  file: { readonly path: string; readonly text: string },
-  secrets: SecretSource,
-  merged: Map<string, ConfigEntry>,
-  findings: Findings,
-): void {
+function readFile(file: { readonly path: string; readonly text: string }, findings: Findings): readonly ConfigEntry[] {
   const read = readProperties(file.text, file.path);
   if (read instanceof BrokenProperties) {
     findings.errors.push(read.message);
-    return;
+    return [];
   }
   const strays = read.entries.filter(isStrayLine);
   if (strays.length > 0) {
@@ -174,11 +178,7 @@ function mergeFile(
     if (strays.some(({ name }) => repeated.startsWith(`${name} (`))) continue;
     findings.warnings.push(`${repeated} is set more than once; the last value is used`);
   }
-  const providers = readSecretProviders(read.entries, findings);
-  for (const entry of read.entries.filter((one) => !isStrayLine(one))) {
-    const withSecrets = putSecretsIn(entry, providers, secrets, findings);
-    if (withSecrets !== null) merged.set(entry.name, withSecrets);
-  }
+  return read.entries.filter((one) => !isStrayLine(one));
 }
 
 /**

@@ -5,7 +5,7 @@ import { providerKinds, type SecretProvider } from './secrets.ts';
 /**
  * Returns the secret providers that a start file can use: `env`, `file`, and those in `config.providers`, which can
  * also restrict `env` and `file`. Only keys in the start file itself count, so that no other source can give access to
- * more files.
+ * more files. In the container image, the variables are a part of that file.
  */
 export function readSecretProviders(
   entries: readonly ConfigEntry[],

@@ -36,8 +36,8 @@ export const providerKinds: ReadonlyMap<string, SecretProvider['kind']> = new Ma
 
 /**
  * Replaces `${provider:key}` and `${provider:path:key}` by the secret (KIP-297). References inside a secret are not
- * replaced. Only call this for the start file: a value that comes over the network must not make the broker read a file
- * (CVE-2024-31141).
+ * replaced. Only call this for the start file and the variables of the image: a value that comes over the network must not
+ * make the broker read a file (CVE-2024-31141).
  */
 export function substituteSecrets(
   text: string,

@@ -19,7 +19,7 @@ import {
   type InspectedDirectory,
 } from './inspection.ts';
 import { completeReplacement } from './metadata_replacement.ts';
-import { findMisplacedNode } from './misplaced_node.ts';
+import { clusterIdInImage, findMisplacedNode } from './misplaced_node.ts';
 import { writeMetaProperties } from './meta_properties.ts';
 import type { StoragePorts } from './storage_ports.ts';
 
@@ -106,13 +106,17 @@ export function openLogDirs(ports: StoragePorts, config: NodeConfig): LogDirs | 
     if (typeof records === 'string') return records;
   }
   const facts: FormatFacts = {
-    clusterId: known?.clusterId ?? newClusterId ?? newUuid(ports.entropy),
+    clusterId: known?.clusterId ?? newClusterId ?? clusterIdInImage(config) ?? newUuid(ports.entropy),
     nodeId: config.nodeId,
     isController: config.roles.includes('controller'),
     bootstrap: bootstrapRecords(),
     metadataVersion: METADATA_VERSION_MAX,
     voterEndpoints: firstVoterOf(config),
   };
+  if (known === null && facts.isController && !config.quorum.isOnlyMember) {
+    const message = 'formatting the empty log directories of a controller; if it has run before, its volume is missing';
+    ports.log.warn(message, { directory: metadata.path, clusterId: facts.clusterId });
+  }
   const prepared = new Map<string, LogDir>();
   for (const one of inspected) {
     const directory = prepareDirectory(ports, one, one === metadata, facts);

@@ -1,4 +1,5 @@
 import { shellWords } from '../base/shell_words.ts';
+import { IMAGE_CLUSTER_ID } from '../config/image.ts';
 import type { NodeConfig } from '../config/node_config.ts';
 import { newUuid } from './format_directory.ts';
 import type { StoragePorts } from './storage_ports.ts';
@@ -8,7 +9,7 @@ import type { StoragePorts } from './storage_ports.ts';
  *
  * Such a node must not create a cluster, because each node would create its own. A broker may start with empty
  * directories if `CLUSTER_ID` says where it belongs. A controller may not: it could have lost a vote or metadata that the
- * others count on, so a person must confirm that it is new.
+ * others count on, so a person must confirm that it is new. Choosing the container image does that.
  *
  * @param clusterId the cluster of the log directories; null if all are empty
  */
@@ -23,6 +24,7 @@ export function findMisplacedNode(
     if (newClusterId === null || newClusterId === clusterId) return null;
     return `The log directories belong to cluster ${clusterId}, but CLUSTER_ID is ${newClusterId}. Correct CLUSTER_ID, or choose other directories.`;
   }
+  if (clusterIdInImage(config) !== null) return null;
   const isController = roles.includes('controller');
   if (!isController && newClusterId !== null) return null;
   if (isController && !quorum.hasStaticVoters) {
@@ -41,6 +43,15 @@ export function findMisplacedNode(
       ? 'Format them with the id of that cluster, which is in meta.properties of its other nodes. If the cluster is new, use the same new id for all its nodes:'
       : 'If the node is new, format them:';
   return `${node} ${id} ${formatCommandOf(config, newClusterId ?? newUuid(entropy))}`;
+}
+
+/**
+ * Returns the cluster for which the container image formats empty directories, as Kafka's does. Returns null outside the
+ * image, with seeds, and for a controller without `controller.quorum.voters`, which would create a cluster of its own.
+ */
+export function clusterIdInImage({ isInImage, joining, quorum, roles, newClusterId }: NodeConfig): string | null {
+  if (!isInImage || joining !== null || (roles.includes('controller') && !quorum.hasStaticVoters)) return null;
+  return newClusterId ?? IMAGE_CLUSTER_ID;
 }
 
 /** Returns the command that formats the log directories of this node, ready for a shell. */

@@ -347,3 +347,18 @@ test('does not create a cluster if a directory cannot be read, because it may be
 });
 
 const EIO = { kind: 'error', code: 'EIO' } as const;
+
+test("the container image formats empty directories as Kafka's does", () => {
+  const voters = 'controller.quorum.voters=1@localhost:29393,2@other:9093';
+  const openIn = (machine: StorageMachine, more: string, variables = {}) => {
+    const result = openLogDirs(machine.ports, nodeWith('/a', more, { MILLRACE_IMAGE_ROOT: '/', ...variables }));
+    return typeof result === 'string' ? result : result.clusterId;
+  };
+  equal(openIn(storageMachine(), voters), '5L6g3nShT-eMCtK--X86sw');
+  const machine = storageMachine();
+  equal(openIn(machine, voters, { CLUSTER_ID: CLUSTER }), CLUSTER);
+  equal(openIn(machine, voters), CLUSTER);
+  match(openIn(machine, voters, { CLUSTER_ID: 'other' }), /but CLUSTER_ID is other/);
+  const servers = 'controller.quorum.bootstrap.servers=a:9093,b:9093';
+  match(openIn(storageMachine(), servers, { CLUSTER_ID: CLUSTER }), /^The log directories are empty.*--standalone$/);
+});

@@ -1,4 +1,5 @@
 import type { MachineFacts } from '../../config/build_node_config.ts';
+import { imageRootOf, mountedFileOf } from '../../config/image.ts';
 import type { ConfigEntry } from '../../config/origin.ts';
 import { resolveConfig, type ResolvedConfig } from '../../config/resolve.ts';
 import type { SecretSource } from '../../config/secrets.ts';
@@ -25,8 +26,9 @@ export interface Surroundings {
 /** Reads the configuration file and merges all sources. Returns an error message if the file cannot be read. */
 export function loadConfig(options: StartOptions, { environment, machine }: Surroundings): ResolvedConfig | string {
   let file: { readonly path: string; readonly text: string } | null = null;
-  if (options.file !== null) {
-    const read = readTextFile(options.file);
+  const path = options.file ?? mountedFileOf(imageRootOf(environment), { readText });
+  if (path !== null) {
+    const read = readTextFile(path);
     if (typeof read === 'string') return read;
     file = read;
   }

@@ -1,6 +1,7 @@
 import { addressText } from '../../config/address.ts';
 import { derivedDefaults } from '../../config/derived_defaults.ts';
 import { tlsOfNode } from '../../config/dynamic_tls.ts';
+import { IMAGE_VARIABLE } from '../../config/image.ts';
 import { namesJaasFile } from '../../config/jaas.ts';
 import type { NodeConfig } from '../../config/node_config.ts';
 import { shownText } from '../../config/problems.ts';
@@ -80,7 +81,7 @@ function isRight(
 function withoutKeys(environment: Surroundings['environment']): Surroundings['environment'] {
   return Object.fromEntries(
     Object.entries(environment).filter(([name, text = '']) =>
-      name === 'KAFKA_OPTS' ? namesJaasFile(text) : !/^(?:KAFKA|MILLRACE)_/.test(name),
+      name === 'KAFKA_OPTS' ? namesJaasFile(text) : name === IMAGE_VARIABLE || !/^(?:KAFKA|MILLRACE)_/.test(name),
     ),
   );
 }
