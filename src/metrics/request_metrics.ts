@@ -21,7 +21,7 @@ export const REQUEST_METRICS = {
     'Time from the turn in which a request begins until its response is handed to the socket. It includes waits for records and for replicas.',
     REQUEST,
   ),
-  quantiles: gauge(
+  quantiles: untyped(
     'kafka_network_requestmetrics_totaltimems',
     'Quantiles of that time in milliseconds, estimated from the buckets, since a scrape that is at least half a minute old.',
     REQUEST,
