@@ -1,6 +1,6 @@
 import { assert } from '../base/assert.ts';
 import type { EncodeText } from '../base/bytes.ts';
-import type { Metric } from './metric.ts';
+import type { Label, Metric } from './metric.ts';
 
 type LabelValue = string | number;
 
@@ -25,7 +25,7 @@ export class Exposition {
   #lineStart = 0;
   #lineSuffix: string | null = null;
   #lineValues: readonly LabelValue[] = [];
-  /** Length of that line up to each label, and last up to the end of its labels. */
+  /** Length of that line up to each label's value, and last up to the end of its labels. */
   readonly #lengths: number[] = [];
 
   /** @param showsPrivate whether the reader may see the names of topics, groups and users */
@@ -111,22 +111,27 @@ export class Exposition {
     } else {
       this.#ascii(name);
       this.#ascii(suffix);
+      if (values.length > 0) this.#labelName(OPENING_BRACE, labels[0]!);
       lengths[0] = this.#end - start;
     }
     for (; index < values.length; index++) {
       const value = values[index]!;
-      bytes[this.#end++] = index === 0 ? OPENING_BRACE : COMMA;
-      this.#ascii(labels[index]!.name);
-      bytes[this.#end++] = EQUALS;
-      bytes[this.#end++] = QUOTE;
       if (typeof value === 'number') this.#number(value);
       else this.#labelText(value);
       bytes[this.#end++] = QUOTE;
+      if (index + 1 < values.length) this.#labelName(COMMA, labels[index + 1]!);
       lengths[index + 1] = this.#end - start;
     }
     this.#lineStart = start;
     this.#lineSuffix = suffix;
     this.#lineValues = values;
+  }
+
+  #labelName(separator: number, { name }: Label): void {
+    this.#bytes[this.#end++] = separator;
+    this.#ascii(name);
+    this.#bytes[this.#end++] = EQUALS;
+    this.#bytes[this.#end++] = QUOTE;
   }
 
   #labelText(text: string): void {
