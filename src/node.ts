@@ -38,6 +38,7 @@ import type { Network } from './port/network.ts';
 import type { CertificateKeeper } from './secure/certificate_keeper.ts';
 import { checkMechanismsOfNode } from './security/sasl/mechanisms.ts';
 import type { ShardBoot } from './shard/shard_boot.ts';
+import { publishVitals } from './thread_vitals.ts';
 import { directoriesOf } from './log-dirs/inspection.ts';
 
 /** A running node with its locks and threads. */
@@ -171,9 +172,12 @@ async function startControl(
     config.joining === null
       ? ControlThread.start(ports, config, events)
       : await startMember({ ...ports, authority: keeper?.authority ?? null }, config, events, isForced);
-  if (typeof control !== 'string') return { control, fastPaths, release };
-  release();
-  return control;
+  if (typeof control === 'string') {
+    release();
+    return control;
+  }
+  if (http !== null) publishVitals(control.shared, 0, ports.clock);
+  return { control, fastPaths, release };
 }
 
 function tlsProblem(config: NodeConfig, network: Network): string | null {
