@@ -16,6 +16,7 @@ import { programVersion } from './platform/program_files.ts';
 import { giveBackAfterStart } from './platform/spare_heap.ts';
 import { allocatorTrimmer, trimAllocatorWhenGrown } from './platform/allocator_trimming.ts';
 import { onShellKilled } from './platform/parent_shell.ts';
+import { connectServiceManager } from './platform/service_manager.ts';
 import { onSignals } from './platform/signals.ts';
 import { StandardOutput } from './platform/standard_output.ts';
 import { startNode, type RunningNode } from './node.ts';
@@ -42,11 +43,6 @@ async function start(options: StartOptions): Promise<void> {
     process.exitCode = 1;
     return;
   }
-  if (options.isForced === true && config.joining === null) {
-    output.complain('error: --force-bootstrap needs --seeds, because a node without seeds forms a cluster anyway\n');
-    process.exitCode = 1;
-    return;
-  }
   const terminalLog = logToTerminal('control');
   const recovery = new RecoveryProgressReport(terminalOfErrors(), terminalLog, () => performance.now());
   const log: Log = {
@@ -54,6 +50,7 @@ async function start(options: StartOptions): Promise<void> {
     warn: (message, fields) => recovery.above(() => terminalLog.warn(message, fields)),
     error: (message, fields) => recovery.above(() => terminalLog.error(message, fields)),
   };
+  const systemd = connectServiceManager(process.env, log);
   const exitNow = prepareExit((why) => log.error(why));
   const fail = (message: string, exitCode: number): void => {
     recovery.end();
@@ -73,6 +70,7 @@ async function start(options: StartOptions): Promise<void> {
   const stop = (fields: LogFields): void => {
     if (isStopping) return;
     isStopping = true;
+    systemd?.stopping();
     recovery.end();
     log.info('stopping; a later signal ends the process at once', fields);
     // A node that is still looking for its cluster has no logs to close. It must not join while the exit waits.
@@ -93,10 +91,14 @@ async function start(options: StartOptions): Promise<void> {
       endSearch = end;
       if (isStopping) end();
     },
-    recovering: (progress) => recovery.show(progress),
+    recovering(progress) {
+      recovery.show(progress);
+      systemd?.progressed(`recovering logs: ${progress.ended} of ${progress.logs}`);
+    },
     ready({ config: complete, clusterId, isNewCluster, ports, httpUrl }) {
       const facts = { version: programVersion(), clusterId, isNewCluster, ports, httpUrl, startMs: performance.now() };
       recovery.above(() => output.say(`${bannerLines(complete, facts).join('\n')}\n`));
+      systemd?.ready();
       if (output.failure !== null) log.warn('cannot write to standard output', { why: output.failure.message });
       if (node !== null) trimAllocatorWhenGrown(allocatorTrimmer(new FastPaths(node.fastPaths, log)));
     },
@@ -118,7 +120,10 @@ async function start(options: StartOptions): Promise<void> {
 function readConfig(options: StartOptions): NodeConfig | null {
   const resolved = loadConfig(options, surroundings());
   complainOf(resolved, output);
-  return typeof resolved === 'string' ? null : resolved.node;
+  if (typeof resolved === 'string') return null;
+  if (options.isForced !== true || resolved.node?.joining !== null) return resolved.node;
+  output.complain('error: --force-bootstrap needs --seeds, because a node without seeds forms a cluster anyway\n');
+  return null;
 }
 
 function surroundings(): Surroundings {
