@@ -1,4 +1,4 @@
-import { Worker, type ResourceLimits } from 'node:worker_threads';
+import { isMainThread, Worker, type ResourceLimits } from 'node:worker_threads';
 
 import { httpUrlOf } from './config/http_config.ts';
 import type { NodeConfig } from './config/node_config.ts';
@@ -19,6 +19,8 @@ export interface HttpProgramBoot {
   readonly ends: readonly MailboxEnd[];
   /** Whether the thread sends its log lines to control. If not, it writes them to standard error. */
   readonly sendsLines: boolean;
+  /** False in an embedded broker. */
+  readonly ownsProcess: boolean;
 }
 
 /** What `workers/http.ts` tells control. */
@@ -77,7 +79,7 @@ export class HttpThread {
   schedule(config: NodeConfig, poolBudget: PoolBudgetMemory): ControlEvents {
     const events = this.#events;
     const ends = this.#mailboxes.map(([, end]) => end);
-    this.#boot = { config, poolBudget, ends, sendsLines: this.#write !== null };
+    this.#boot = { config, poolBudget, ends, sendsLines: this.#write !== null, ownsProcess: isMainThread };
     if (this.#state === 'waiting') this.#timer = setTimeout(() => this.#start(), START_DELAY_MS).unref();
     return {
       ...events,
@@ -143,9 +145,9 @@ export class HttpThread {
     const state = this.#state;
     if (state === 'ended') return;
     this.end();
-    if (state === 'listening')
+    if (state === 'listening') {
       this.#log.error('the node serves no metrics and no health until its next start', { why });
-    else if (this.#config.http.isRequired) this.#events.failed(why, EXIT_CONFIGURATION);
+    } else if (this.#config.http.isRequired) this.#events.failed(why, EXIT_CONFIGURATION);
     else this.#log.warn('the node runs without metrics and health', { why });
   }
 }

@@ -14,7 +14,7 @@ import { createLog, logToTerminal } from '../src/platform/log.ts';
 import { openMailbox } from '../src/platform/mailboxes.ts';
 import { takenBy } from '../src/platform/port_probe.ts';
 
-const { config, poolBudget, ends, sendsLines } = workerData as HttpProgramBoot;
+const { config, poolBudget, ends, sendsLines, ownsProcess } = workerData as HttpProgramBoot;
 const tell = (event: HttpThreadEvent): void => parentPort!.postMessage(event);
 const write = (line: string): void => tell({ kind: 'log', line });
 const host = {
@@ -24,6 +24,7 @@ const host = {
   kernels: createKernels(),
   log: sendsLines ? createLog({ format: 'human', thread: 'http', colour: false, write }) : logToTerminal('http'),
   mailboxes: ends.map(openMailbox),
+  killProcess: ownsProcess ? () => process.kill(process.pid, 'SIGKILL') : undefined,
   node: null as ObservedNode | null,
 };
 host.mailboxes[0]!.receive(OBSERVED_BOOT, (boot) => (host.node = new ObservedNode(boot, host)));

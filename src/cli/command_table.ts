@@ -62,6 +62,12 @@ export const COMMANDS: readonly CommandRow[] = [
     folder: 'cluster',
   },
   {
+    name: 'health',
+    usage: '',
+    summary: 'ask a node whether it is alive or ready, or whether a node may be restarted',
+    folder: 'health',
+  },
+  {
     name: 'leave',
     usage: '[options]',
     summary: 'let a node leave its cluster for good',

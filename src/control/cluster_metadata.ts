@@ -20,7 +20,7 @@ import { TaskFailure } from '../port/background.ts';
 import type { Log } from '../port/log.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import { counter, type CounterBlock } from '../shared-memory/counters.ts';
-import type { PartitionColumns, PartitionColumnsWriter } from '../shared-memory/partition_columns.ts';
+import type { PartitionColumns, PartitionColumnsWriter, PartitionValues } from '../shared-memory/partition_columns.ts';
 import type { LogDirs } from '../log-dirs/log_dirs.ts';
 import { ActiveController } from './active_controller.ts';
 import { CommittedMetadata } from './committed_metadata.ts';
@@ -54,6 +54,15 @@ export interface ClusterMetadataOptions {
   readonly advanced: () => void;
 }
 
+/** Is told of committed records while they are applied. */
+export interface MetadataObserver {
+  /** `before` and `after` are only valid during the call. */
+  partitionChanged(topic: TopicImage, partition: number, before: PartitionValues, after: PartitionValues): void;
+  brokersChanged(): void;
+  /** All committed records are applied. After a snapshot, some changes were not reported. */
+  applied(kind: 'start' | 'snapshot' | 'records'): void;
+}
+
 /**
  * Everything that the rest of control needs to know or to change about the metadata of the cluster. This class only
  * connects the parts that do the work:
@@ -78,6 +87,8 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
   leaderLost: () => void = () => {};
   /** Called after records were committed and applied, and when this node begins or ends to make decisions. */
   changed: () => void = () => {};
+  /** It is not told of the old changes that the start reads. */
+  observer: MetadataObserver | null = null;
   readonly #options: ClusterMetadataOptions;
   #member: QuorumMember | null = null;
   #ownVoter: OwnVoter | null = null;
@@ -111,6 +122,7 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
       publishedOffset,
       changes: this,
       partitionChanged: (topic, partition, before, after) => {
+        if (this.#isKnown) this.observer?.partitionChanged(topic, partition, before, after);
         if (this.#controller?.isActive !== true) return;
         this.#uncleanElections.changed(topic, partition, before, after);
         if (after.leader < 0 && after.replicas.length > 1) this.leaderLost();
@@ -282,12 +294,14 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
       });
       if (rejection !== null) return this.failed(rejection);
       if (problem !== null) return this.#fail(problem);
+      this.observer?.applied(this.#isKnown ? 'snapshot' : 'start');
       this.#isKnown = true;
       this.#reportLeader();
     } else {
       const problem = metadata.advance(highWatermark);
       if (problem !== null) return this.#fail(problem);
       this.#options.counters.add(counter.uncleanElections, this.#uncleanElections.report());
+      this.observer?.applied('records');
     }
     this.#controller!.committed(highWatermark);
     if (this.kraftVersion > 0 && this.committedVoters !== null) this.#place!.check(this.committedVoters);
@@ -376,7 +390,9 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
     if (name === CLUSTER_DEFAULT || name === String(this.#options.config.nodeId)) this.configured();
   }
 
-  brokersChanged(): void {}
+  brokersChanged(): void {
+    if (this.#isKnown) this.observer?.brokersChanged();
+  }
 
   featuresChanged(): void {}
 

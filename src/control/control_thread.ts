@@ -16,6 +16,7 @@ import type { ChannelHandler } from '../shared-memory/channel.ts';
 import { counter } from '../shared-memory/counters.ts';
 import type { SharedMemory } from '../shared-memory/layout.ts';
 import { RequestCountSums } from '../shared-memory/request_counts.ts';
+import { stageNames } from '../shared-memory/stages.ts';
 import type { ThreadMemory } from '../shared-memory/thread_memory.ts';
 import type { ClusterMetadata } from './cluster_metadata.ts';
 import { configureConnectionRates } from './connection_rates.ts';
@@ -23,6 +24,7 @@ import { EXIT_BUG, EXIT_CONFIGURATION, type ControlEvents } from './control_even
 import type { ControlPorts } from './control_ports.ts';
 import type { AskControl } from './seeds/members/decommissioning.ts';
 import { layFoundation, type Foundation } from './foundation.ts';
+import type { Phase } from './health/own_condition.ts';
 import type { MembershipGroup } from './seeds/members/membership_group.ts';
 import { NodeLogs } from './logs/node_logs.ts';
 import { MetadataPrivacy } from './metadata_privacy.ts';
@@ -32,19 +34,6 @@ import { buildRegisteredNode, type RegisteredNode } from './registration/registe
 import { buildRequests, type ControlRequests } from './requests/control_requests.ts';
 import { SecurityChanges } from './requests/security_changes.ts';
 import { buildStartAndStop, spawnShards, type StartAndStop } from './start_and_stop.ts';
-
-type Phase =
-  | 'starting'
-  | 'awaiting quorum'
-  | 'opening'
-  | 'listening'
-  | 'registering'
-  | 'electing'
-  | 'ready'
-  | 'handing over'
-  | 'stopping'
-  | 'leaving'
-  | 'ended';
 
 /**
  * The control thread: it starts the shards, takes part in the metadata quorum, and stops the node. It never touches a
@@ -88,7 +77,10 @@ export class ControlThread implements ChannelHandler {
   #timer: Timer | null = null;
   /** When `#timer` is due. */
   #timerMs = 0;
-  readonly #runTurn = (): void => this.#turn();
+  readonly #runTurn = (): void => {
+    this.#turn();
+    this.#memory.stage.enter(ASLEEP);
+  };
   readonly #wake = (): void => this.#wakeUp();
   readonly #hasWork = (): boolean => this.#memory.hasWork() || this.#logs.hasNews;
   readonly #noticed = (slot: number): void => this.#rowChanged(slot);
@@ -128,7 +120,11 @@ export class ControlThread implements ChannelHandler {
     this.#security = new SecurityChanges(ports, config, metadata, this.#requests.link, events);
     this.#privacy = new MetadataPrivacy(ports, config, metadata.image.scram);
     this.#privacy.tick(ports.clock.monotonicMs());
-    this.#status = new NodeStatus(ports, config, foundation, this.#calls);
+    this.#status = new NodeStatus(ports, config, foundation, this.#calls, {
+      phase: () => this.#phase,
+      isDecommissioning: () => this.#requests.members.isDecommissioning,
+      exit: (message) => this.#fail(message, EXIT_BUG),
+    });
     this.#logs = this.#buildLogs();
     this.#node = buildRegisteredNode({
       ...common,
@@ -295,9 +291,11 @@ export class ControlThread implements ChannelHandler {
     const nowMs = this.#ports.clock.monotonicMs();
     memory.doorbell.disarm();
     memory.counters.add(counter.turns, 1);
+    memory.stage.enter(RINGS);
     const drained = memory.drain(RING_BUDGET, this);
     memory.counters.add(counter.ringMessages, drained);
     memory.notices.take(this.#noticed);
+    memory.stage.enter(TIMERS);
     if (this.#phase === 'awaiting quorum') this.#join(nowMs);
     // The registration has its own limits.
     if (this.#phase === 'registering') startDeadline.progressed();
@@ -324,6 +322,7 @@ export class ControlThread implements ChannelHandler {
     // All other work has ended when the node leaves the cluster.
     if (this.#phase === 'leaving') return this.#schedule(nowMs);
     this.#logs.tick(nowMs, this.#phase === 'ready');
+    if (!this.#hasEnded()) this.#status.checkHealth(nowMs);
     if (this.#hasEnded()) return;
     const hasMoreToSend = this.#calls.sendWaiting();
     memory.flush();
@@ -526,6 +525,9 @@ export class ControlThread implements ChannelHandler {
   }
 }
 
+const RINGS = stageNames.indexOf('rings');
+const TIMERS = stageNames.indexOf('timers');
+const ASLEEP = stageNames.indexOf('asleep');
 const RING_BUDGET = 256;
 const TICK_MS = 1000;
 /** A start can wait in these phases for other nodes. In the others it soon comes to the next one. */

@@ -21,6 +21,8 @@ export interface HttpHost {
   readonly mailboxes: readonly Mailbox[];
   /** Null until control runs, as while a node looks for its cluster. */
   readonly node: ObservedNode | null;
+  /** Ends the process without the help of control. Missing in an embedded broker, whose process is not its own. */
+  readonly killProcess?: (() => void) | undefined;
 }
 
 /** One feature of the HTTP side. */

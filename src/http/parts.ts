@@ -1,8 +1,9 @@
+import { healthPart } from './health/health_part.ts';
 import type { HttpHost, HttpPart } from './http_part.ts';
 import { lagPart } from './lag/lag_part.ts';
 import { nodeSamples } from './samples/node_samples.ts';
 
 /** Builds every part of the HTTP side. Their metrics appear in this order. */
 export function buildParts(host: HttpHost): readonly HttpPart[] {
-  return [nodeSamples(host), lagPart(host)];
+  return [healthPart(host), nodeSamples(host), lagPart(host)];
 }

@@ -36,7 +36,7 @@ export const HEALTH_METRICS = {
   ),
   pausedSeconds: counter(
     'millrace_process_paused_seconds_total',
-    'Time for which the whole process stood still, as by SIGSTOP or a suspended machine. Pauses below one second do not count.',
+    'About the time for which the whole process stood still, as by SIGSTOP or a suspended machine. Pauses of up to a second do not count.',
   ),
   events: counter(
     'millrace_events_total',

@@ -9,6 +9,7 @@ import { readRequestHeader, RequestHeader } from '../protocol/headers.ts';
 import type { Arena } from '../shared-memory/arena.ts';
 import { counter, type CounterBlock } from '../shared-memory/counters.ts';
 import type { RequestCountBlock } from '../shared-memory/request_counts.ts';
+import type { StageWriter } from '../shared-memory/stages.ts';
 import type { Responses } from './network/responses.ts';
 import type { AppendRouter } from './append_routing.ts';
 import { LoginWork } from './login_work.ts';
@@ -33,6 +34,7 @@ export class Dispatcher {
   readonly #router: AppendRouter;
   readonly #counters: CounterBlock;
   readonly #requestCounts: RequestCountBlock;
+  readonly #stage: StageWriter;
   readonly #reader: ByteReader;
   readonly #loginWork: LoginWork;
   readonly #header = new RequestHeader();
@@ -53,6 +55,7 @@ export class Dispatcher {
     router: AppendRouter,
     counters: CounterBlock,
     requestCounts: RequestCountBlock,
+    stage: StageWriter,
   ) {
     this.#arena = arena;
     this.#buffers = buffers;
@@ -63,6 +66,7 @@ export class Dispatcher {
     this.#router = router;
     this.#counters = counters;
     this.#requestCounts = requestCounts;
+    this.#stage = stage;
     this.#loginWork = new LoginWork(requests.clock);
     const { kernels } = requests;
     this.#reader = new ByteReader((bytes, start, end) => kernels.decodeText(bytes, start, end));
@@ -180,6 +184,7 @@ export class Dispatcher {
     const verdict =
       login !== null && login.expectsBareToken ? standInForHeader(header) : readRequestHeader(reader, header);
     request.begin(connection, place, api.nowMs);
+    this.#stage.beginRequest(header.apiKey, header.apiVersion);
     request.apiKey = header.apiKey;
     request.apiVersion = header.apiVersion;
     request.correlationId = header.correlationId;
@@ -216,6 +221,7 @@ export class Dispatcher {
       if (!isProduce && header.apiKey !== ApiKey.Fetch) api.countDecoded(request);
     }
     api.handled(request);
+    this.#stage.endRequest();
   }
 }
 

@@ -27,6 +27,7 @@ import { beginFrame, endFrame } from '../protocol/framing.ts';
 import { writeResponseHeader } from '../protocol/headers.ts';
 import { LONG_NAMES_MAX, TOO_MANY_LONG_NAMES } from '../protocol/long_names.ts';
 import type { Arena } from '../shared-memory/arena.ts';
+import type { StageWriter } from '../shared-memory/stages.ts';
 import type { DiskThrottles } from '../shared-memory/disk_throttles.ts';
 import type { FollowerTable } from '../shared-memory/follower_table.ts';
 import type { PartitionColumns } from '../shared-memory/partition_columns.ts';
@@ -47,6 +48,7 @@ export interface RequestsOptions extends HostView {
   readonly quotas: ClientQuotas;
   readonly timer: WorkTimer;
   readonly timing: RequestTiming;
+  readonly stage: StageWriter;
   readonly thread: number;
   readonly arena: Arena;
   readonly diskThrottles: DiskThrottles;
@@ -221,7 +223,9 @@ export class Requests implements ApiHost, AppendSink {
       const [request, paused] = this.#resumed.shift()!;
       this.codecs.beginShare();
       const former = this.#options.timer.switchTo(request.payer);
+      this.#options.stage.beginRequest(request.apiKey, request.apiVersion);
       const isFinished = paused.proceed();
+      this.#options.stage.endRequest();
       this.#options.timer.switchTo(former);
       if (!isFinished) continue;
       const connection = request.origin as Connection;
@@ -238,7 +242,9 @@ export class Requests implements ApiHost, AppendSink {
     const { next } = this.#stepped;
     if (next === undefined) return;
     const former = this.#options.timer.switchTo(next.payer);
+    this.#options.stage.beginRequest(next.apiKey, next.apiVersion);
     const finished = this.#stepped.continue();
+    this.#options.stage.endRequest();
     this.#options.timer.switchTo(former);
     if (finished === null) return;
     this.handled(finished);

@@ -73,6 +73,7 @@ export function buildServing(options: ServingOptions, network: ShardNetwork, rep
   // Control publishes no metadata before it has caught up with the leader.
   const authorizer = buildAuthorizer(config.authorizer, image.acls, audit, () => node.metadataEndOffset() > 0);
   const requests = new Requests({
+    stage: memory.stage,
     shards: config.shards,
     thread,
     clock,
@@ -124,6 +125,7 @@ export function buildServing(options: ServingOptions, network: ShardNetwork, rep
     router,
     counters,
     requestCounts,
+    memory.stage,
   );
   return { dispatcher, requests, router, remoteAppends };
 }

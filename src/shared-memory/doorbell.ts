@@ -78,6 +78,11 @@ export class Doorbell {
     this.#threads.notify(this.#words, index);
   }
 
+  /** Whether `thread` sleeps, and nobody has rung since. */
+  isAsleep(thread: number): boolean {
+    return Atomics.load(this.#words, (thread * doorbellStride) / 4) === sleeping;
+  }
+
   /** Wakes all other threads that sleep. Call it after publishing something to all of them. */
   ringOthers(): void {
     const threads = (this.#words.length * 4) / doorbellStride;

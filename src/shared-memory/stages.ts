@@ -1,12 +1,13 @@
 import { assert } from '../base/assert.ts';
 
 /**
- * What each thread is doing. Control uses this to notice a shard that is stuck on a slow disk.
+ * What each thread is doing. Control uses this to notice a shard that is stuck on a slow disk, and the watchdog logs it.
  *
  * | word of a thread's 128 bytes | field |
  * | --- | --- |
  * | 0 | turn: number of turns so far |
  * | 1 | stage, an index of `stageNames` |
+ * | 2 | the request that is being handled: (API key + 1) × 65536 + version; 0 for none |
  *
  * There is no version, because the words of a stuck thread do not change. The words of a running thread may belong to
  * two turns.
@@ -28,6 +29,15 @@ export class StageWriter {
     Atomics.store(this.#words, 1, stage);
   }
 
+  /** Plain stores, because this happens for each request, and only a thread that has stood for a second is read. */
+  beginRequest(apiKey: number, version: number): void {
+    this.#words[2] = ((apiKey + 1) << 16) | (version & 0xffff);
+  }
+
+  endRequest(): void {
+    this.#words[2] = 0;
+  }
+
   countTurn(): void {
     Atomics.store(this.#words, 0, (this.#words[0]! + 1) | 0);
   }
@@ -36,6 +46,7 @@ export class StageWriter {
 export class StageReader {
   turn = 0;
   stage: StageName = 'starting';
+  request: { readonly key: number; readonly version: number } | null = null;
   readonly #words: Int32Array<SharedArrayBuffer>;
 
   constructor(memory: SharedArrayBuffer) {
@@ -47,5 +58,7 @@ export class StageReader {
     const start = (thread * stageStride) / 4;
     this.turn = Atomics.load(this.#words, start);
     this.stage = stageNames[Atomics.load(this.#words, start + 1)] as StageName;
+    const request = Atomics.load(this.#words, start + 2);
+    this.request = request === 0 ? null : { key: (request >>> 16) - 1, version: request & 0xffff };
   }
 }

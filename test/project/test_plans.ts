@@ -68,6 +68,7 @@ const slow = select(
   'simulation/scenarios/ailing_disks.',
   'simulation/scenarios/cluster_scenarios.',
   'simulation/scenarios/election_scenarios.',
+  'simulation/scenarios/health_scenarios.',
   'simulation/scenarios/metadata_storm.',
   'simulation/scenarios/metrics.',
   'simulation/scenarios/producer_retries.',

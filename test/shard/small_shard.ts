@@ -213,6 +213,7 @@ export class SmallShard implements ChannelHandler {
     this.#makePartitions();
     const traffic = new TopicTraffic(new SharedArrayBuffer(topicTrafficBytes(16)), () => true);
     this.requests = new Requests({
+      stage: memory.stage,
       counters: memory.counters,
       traffic,
       timing: new RequestTiming(memory.requestTimes, 1, clock),
@@ -276,6 +277,7 @@ export class SmallShard implements ChannelHandler {
       this.router,
       memory.counters,
       memory.requestCounts,
+      memory.stage,
     );
   }
 
@@ -382,7 +384,8 @@ export class SmallShard implements ChannelHandler {
       },
     };
     const owned = {
-      bySlot: (slot: number) => (slot === 0 ? { rowEpoch: 70, identity: { topicId: 'AAAAAAAAAAAAAAAAAAAAAg' }, leader } : undefined),
+      bySlot: (slot: number) =>
+        slot === 0 ? { rowEpoch: 70, identity: { topicId: 'AAAAAAAAAAAAAAAAAAAAAg' }, leader } : undefined,
       roles: { touched() {} },
     };
     return owned as unknown as OwnedPartitions;

@@ -104,6 +104,8 @@ export class SimNode {
   ended: () => void = () => {};
   /** Called before each start, while the node is still down. */
   starting: () => void = () => {};
+  /** Returns the mailbox of control in a new process. */
+  connectControl: (process: SimProcess, control: SimThread) => Mailbox = () => NO_MAILBOX;
   /** The issuer of OAuth tokens that the next process finds. */
   issuer: SimIssuer | null = null;
   starts = 0;
@@ -177,8 +179,14 @@ export class SimNode {
         if (this.#process === process) this.#ended(code, reason);
       },
     };
+    const mailbox = this.connectControl(process, control);
     control.post(1, () => {
-      this.#running = this.#program.startControl(this.#portsOf(process, control, originMs), this.config, events);
+      const ports = this.#portsOf(process, control, originMs);
+      this.#running = this.#program.startControl(
+        mailbox.isConnected ? { ...ports, mailbox } : ports,
+        this.config,
+        events,
+      );
     });
   }
 

@@ -10,7 +10,11 @@ import { controlClient } from '../../client/node_clients.ts';
 import type { ClientPorts, Peers } from '../../client/peers.ts';
 import type { Clock, Timer } from '../../port/clock.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
-import { DESCRIBE_STALLS, type DescribeStallsResponse } from '../../protocol/schema/millrace/20009_describe_stalls.ts';
+import {
+  DESCRIBE_STALLS,
+  type DescribeStallsResponse,
+  type NodeCondition,
+} from '../../protocol/schema/millrace/20009_describe_stalls.ts';
 import type { ListedNode } from './listed_nodes.ts';
 
 export interface StallSurveyOptions {
@@ -21,6 +25,7 @@ export interface StallSurveyOptions {
   readonly links: NodeLinks;
   readonly ask: ThreadCalls['ask'];
   readonly nodes: () => readonly Pick<ListedNode, 'nodeId' | 'route'>[];
+  readonly condition: () => NodeCondition;
 }
 
 type Answered = (response: DescribeStallsResponse) => void;
@@ -31,7 +36,7 @@ type Answered = (response: DescribeStallsResponse) => void;
  */
 export class StallSurvey {
   readonly executor: Executor = executorOf(Call.DescribeStalls, ({ ofAllNodes }, response) =>
-    ofAllNodes ? this.#askNodes(response) : this.#askThreads(response),
+    ofAllNodes ? this.#askNodes(response) : this.askThreads(response),
   );
   readonly #options: StallSurveyOptions;
   readonly #threads: Round;
@@ -52,8 +57,14 @@ export class StallSurvey {
     this.#peers?.close();
   }
 
-  #askThreads(answered: Answered): void {
-    if (this.#threads.join(answered)) return;
+  /** Collects the stalls of this node, and adds its condition. */
+  askThreads(answered: (response: DescribeStallsResponse & NodeCondition) => void): void {
+    const withCondition: Answered = (response) => {
+      const condition = this.#options.condition();
+      const ailment = this.#askedMs.size > 0 ? 'has a shard that does not respond' : condition.ailment;
+      answered({ ...response, ...condition, ailment });
+    };
+    if (this.#threads.join(withCondition)) return;
     const { ports, config, stalls } = this.#options;
     const shards = Array.from({ length: config.shards }, (_, index) => index + 1);
     this.#threads.begin(shards, (responses, silent) => {
@@ -106,7 +117,7 @@ export class StallSurvey {
         this.#nodes.take(nodeId, isAnswered ? outcome.response : null);
       });
     }
-    this.#askThreads((own) => this.#nodes.take(config.nodeId, own));
+    this.askThreads((own) => this.#nodes.take(config.nodeId, own));
   }
 }
 

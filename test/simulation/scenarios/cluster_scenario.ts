@@ -28,6 +28,8 @@ export interface ScenarioOptions {
   readonly namesVoters?: boolean;
   /** Further lines of each start file. */
   readonly lines?: readonly string[];
+  /** Called with each node before its first start. */
+  readonly prepare?: (node: SimNode) => void;
 }
 
 const BROKERS = 3;
@@ -84,6 +86,7 @@ export class ClusterScenario implements Disposable {
     });
     this.truth = new MetadataTruth(world, this.nodes.all, this.nodes.voters, roomySettings.partitionsMax);
     this.#ends = [this.truth.watch(), new InSyncReplicas(world, this.nodes.all, this.truth, minInSyncReplicas).watch()];
+    for (const node of this.nodes.all) options.prepare?.(node);
     for (const node of this.nodes.all) node.start();
     this.until('all nodes run', () => this.nodes.areUp);
     assert.equal(this.workload.begin(), null);

@@ -30,8 +30,17 @@ export const describeStallsResponse = message('DescribeStallsResponse', {
     omitted: int32(),
     /** Nodes that have not told their stalls: they are down, or are Apache Kafka or an older Millrace. */
     silentNodes: array(int32()),
+    /** The node that tells its condition in the next fields. −1 if all nodes were asked, and from an older Millrace. */
+    nodeId: int32({ default: -1, tag: 0 }),
+    /** Why no other node should stop now, in words that follow "node 1". Empty if the node is well. */
+    ailment: string({ tag: 1 }),
+    /** The end of the node's metadata log, and of the part that it has applied. */
+    metadataEnd: int64({ tag: 2 }),
+    appliedEnd: int64({ tag: 3 }),
   },
 });
-export type DescribeStallsResponse = Decoded<typeof describeStallsResponse>;
+type Response = Decoded<typeof describeStallsResponse>;
+export type NodeCondition = Pick<Response, 'nodeId' | 'ailment' | 'metadataEnd' | 'appliedEnd'>;
+export type DescribeStallsResponse = Omit<Response, keyof NodeCondition>;
 
 export const DESCRIBE_STALLS = { request: describeStallsRequest, response: describeStallsResponse };

@@ -1,0 +1,120 @@
+import type { NodeConfig } from '../../config/node_config.ts';
+import type { DescribeStallsResponse, NodeCondition } from '../../protocol/schema/millrace/20009_describe_stalls.ts';
+import { StageReader } from '../../shared-memory/stages.ts';
+import type { ControlPorts } from '../control_ports.ts';
+import { NodeEvents } from '../events/node_events.ts';
+import type { Foundation } from '../foundation.ts';
+import { ASK_HEALTH, ASK_ROLL, END_NODE, HEALTH, ROLL, type NodePhase } from './health_messages.ts';
+import { OwnCondition, type NodeProgress, type Phase } from './own_condition.ts';
+import { RollCheck } from './roll_check.ts';
+import { Watchdog } from './watchdog.ts';
+
+export interface WatchedNode extends NodeProgress {
+  /** Ends the node, because a thread is stuck. */
+  readonly exit: (message: string) => void;
+}
+
+interface NodeHealthOptions {
+  readonly ports: ControlPorts;
+  readonly config: NodeConfig;
+  readonly foundation: Foundation;
+  readonly node: WatchedNode;
+  /** Collects the stalls of all threads of this node. */
+  readonly survey: (answered: (response: DescribeStallsResponse & NodeCondition) => void) => void;
+}
+
+/** The part of control that tells the HTTP thread and other nodes how this node is, and watches the shards. */
+export class NodeHealth {
+  readonly #options: NodeHealthOptions;
+  readonly #own: OwnCondition;
+  readonly #roll: RollCheck;
+  readonly #watchdog: Watchdog;
+  /** Null if nobody could read them. */
+  readonly #events: NodeEvents | null;
+  readonly #beganMs: number;
+  #startedMs: number | null = null;
+  #reportedPhase: NodePhase | null = null;
+  #stalls = 0;
+  #nextSurveyMs = 0;
+  #isClosed = false;
+
+  constructor(options: NodeHealthOptions) {
+    const { ports, config, foundation, node, survey } = options;
+    const { mailbox, clock, log } = ports;
+    this.#options = options;
+    this.#beganMs = clock.monotonicMs();
+    this.#own = new OwnCondition(config, foundation, node);
+    this.#roll = new RollCheck({ ports, config, foundation, ailment: () => this.#own.ailment(), askItself: survey });
+    this.#events = mailbox.isConnected ? new NodeEvents(ports, config, foundation) : null;
+    const stages = new StageReader(foundation.memory.shared.stages);
+    const { doorbell } = foundation.memory.ofControl;
+    this.#watchdog = new Watchdog({
+      threads: Array.from({ length: config.shards }, (_, index) => index + 1),
+      stages,
+      progressOf: (shard) => {
+        // Shards that close their logs, or have ended, take no turns either.
+        const isExcused = stages.stage === 'starting' || CLOSING.has(node.phase());
+        return isExcused || (stages.stage === 'asleep' && doorbell.isAsleep(shard)) ? null : stages.turn;
+      },
+      log,
+      exitMs: Infinity,
+      exit: node.exit,
+    });
+    mailbox.receive(ASK_HEALTH, () => this.#asked());
+    mailbox.receive(END_NODE, node.exit);
+    mailbox.receive(ASK_ROLL, (number) => {
+      if (!this.#isClosed) this.#roll.ask((verdict) => mailbox.send(ROLL, { number, verdict }));
+    });
+  }
+
+  /** What this node tells one that checks whether a restart is safe. */
+  condition(): NodeCondition {
+    const { config, foundation } = this.#options;
+    const { appliedOffset, nextOffset } = foundation.metadata;
+    const ailment = this.#own.ailment();
+    return { nodeId: config.nodeId, ailment, metadataEnd: nextOffset, appliedEnd: appliedOffset + 1 };
+  }
+
+  /** Once a turn. The node may have ended afterwards. */
+  tick(nowMs: number): void {
+    this.#roll.tick();
+    this.#events?.tick();
+    if (this.#own.phase !== this.#reportedPhase) this.#report(nowMs);
+    this.#watchdog.look(nowMs, true);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#roll.close();
+    this.#report(this.#options.ports.clock.monotonicMs());
+  }
+
+  #asked(): void {
+    if (this.#isClosed) return;
+    const nowMs = this.#options.ports.clock.monotonicMs();
+    this.#watchdog.look(nowMs, true);
+    this.#report(nowMs);
+    if (this.#own.phase === 'stopping' || nowMs < this.#nextSurveyMs) return;
+    this.#nextSurveyMs = nowMs + SURVEY_MS;
+    this.#options.survey(({ stalls, omitted }) => (this.#stalls = stalls.length + omitted));
+  }
+
+  #report(nowMs: number): void {
+    const { mailbox } = this.#options.ports;
+    this.#reportedPhase = this.#own.phase;
+    if (!mailbox.isConnected) return;
+    const condition = this.#own.describe();
+    if (condition.started.isOk) this.#startedMs ??= nowMs;
+    mailbox.send(HEALTH, {
+      ...condition,
+      startMs: (this.#startedMs ?? nowMs) - this.#beganMs,
+      stalls: this.#stalls,
+      shards: this.#watchdog.findings,
+      absentMs: this.#watchdog.absentMs,
+      events: this.#events?.counts ?? {},
+    });
+  }
+}
+
+const SURVEY_MS = 5000;
+const CLOSING: ReadonlySet<Phase> = new Set(['stopping', 'leaving', 'ended']);

@@ -1,0 +1,196 @@
+import type { NodeConfig } from '../../config/node_config.ts';
+import { hasOnlineDirectory, type BrokerImage } from '../../metadata/cluster_image.ts';
+import { MemberState } from '../../protocol/schema/millrace/20003_topology_update.ts';
+import { logDirectoryState } from '../../shared-memory/log_directory_states.ts';
+import { PartitionState } from '../../shared-memory/partition_columns.ts';
+import { replicaState, RowPlacement } from '../../shared-memory/partition_table.ts';
+import type { Foundation } from '../foundation.ts';
+import type { QuorumMember } from '../quorum/quorum_member.ts';
+import { counted, no, yes, type HealthReport, type NodePhase, type Verdict } from './health_messages.ts';
+
+/** The phases of `ControlThread`. */
+export type Phase =
+  | 'starting'
+  | 'awaiting quorum'
+  | 'opening'
+  | 'listening'
+  | 'registering'
+  | 'electing'
+  | 'ready'
+  | 'handing over'
+  | 'stopping'
+  | 'leaving'
+  | 'ended';
+
+/** What only `ControlThread` knows. */
+export interface NodeProgress {
+  readonly phase: () => Phase;
+  /** Whether this node leaves the cluster for good. */
+  readonly isDecommissioning: () => boolean;
+}
+
+/**
+ * Judges this node. Readiness waits for other nodes only once, after the start: a rolling restart must not go on before the
+ * replicas here are in sync again. From then on only the node's own faults count, so that the loss of one node, or of the
+ * quorum, does not take the others out of service.
+ */
+export class OwnCondition {
+  readonly #config: NodeConfig;
+  readonly #foundation: Foundation;
+  readonly #progress: NodeProgress;
+  #hasCaughtUp = false;
+  #hasStarted = false;
+
+  constructor(config: NodeConfig, foundation: Foundation, progress: NodeProgress) {
+    this.#config = config;
+    this.#foundation = foundation;
+    this.#progress = progress;
+  }
+
+  /** Control is ready before the recovery ends, because it serves each log as soon as it can. */
+  get phase(): NodePhase {
+    const phase = PHASES[this.#progress.phase()];
+    if (phase === 'stopping') return phase;
+    if (!this.#hasStarted && this.#isBroker && this.#foundation.metadata.recovering.size > 0) return 'recovering';
+    this.#hasStarted ||= phase === 'running';
+    return phase;
+  }
+
+  describe(): Omit<HealthReport, 'startMs' | 'stalls' | 'shards' | 'absentMs' | 'events'> {
+    const { metadata, localReplicas } = this.#foundation;
+    const { phase } = this;
+    const logs = this.#isBroker ? localReplicas.hosted.size : 0;
+    const remainingLogs = this.#hasStarted ? 0 : Math.min(logs, metadata.opening.size + metadata.recovering.size);
+    const started = this.#hasStarted ? yes('started') : no(this.#describeStart(phase, logs, remainingLogs));
+    const ready = phase === 'stopping' ? no('stopping') : started.isOk ? this.#readiness() : started;
+    const brokerState = this.#progress.phase() === 'handing over' ? PENDING_SHUTDOWN : BROKER_STATES[phase];
+    const joinState = this.#joinState();
+    return { phase, joinState, brokerState: this.#isBroker ? brokerState : null, started, ready, logs, remainingLogs };
+  }
+
+  /** Returns why no other node should stop now, in words that follow "node 1". Returns '' if this node is well. */
+  ailment(): string {
+    const { memory } = this.#foundation;
+    const { phase } = this;
+    if (phase !== 'running') return `is ${phase}`;
+    if (this.#isFenced) return 'is fenced';
+    if (!this.#isInQuorums) return 'has no leader of the quorum, or has not caught up with it';
+    const candidate = this.#nextVoter();
+    if (candidate !== null) return `waits for node ${candidate} to become a voter`;
+    const { logDirectories } = memory.ofControl;
+    for (let directory = 0; directory < logDirectories.count; directory++) {
+      const isFull =
+        logDirectories.state(directory) !== logDirectoryState.online && !logDirectories.isFailed(directory);
+      if (isFull) return 'has a full log directory';
+    }
+    return '';
+  }
+
+  get #isBroker(): boolean {
+    return this.#config.roles.includes('broker');
+  }
+
+  /** The registration of this process. */
+  get #broker(): BrokerImage | null {
+    const { metadata, directories } = this.#foundation;
+    const broker = metadata.image.cluster.brokers.get(this.#config.nodeId);
+    return broker?.incarnationId === directories.incarnationId ? broker : null;
+  }
+
+  get #isFenced(): boolean {
+    return this.#isBroker && this.#broker?.isFenced !== false;
+  }
+
+  get #isInQuorums(): boolean {
+    const { metadata, membershipGroup } = this.#foundation;
+    return isCaughtUp(metadata.member) && (membershipGroup === null || isCaughtUp(membershipGroup.member));
+  }
+
+  /** Returns a controller that has joined and still lacks its vote in a quorum that is too small, or null. */
+  #nextVoter(): number | null {
+    const { metadata, membershipGroup } = this.#foundation;
+    if (membershipGroup === null) return null;
+    for (const { voters, kraftVersion } of [metadata.log, membershipGroup.member.files]) {
+      if (kraftVersion === 0 || voters.length >= this.#config.quorum.votersTarget) continue;
+      for (const { nodeId, isController, state } of membershipGroup.image.nodes.values()) {
+        const stays = state === MemberState.JOINING || state === MemberState.ACTIVE;
+        if (isController && stays && !voters.some(({ id }) => id === nodeId)) return nodeId;
+      }
+    }
+    return null;
+  }
+
+  #joinState(): HealthReport['joinState'] {
+    if (this.#progress.isDecommissioning()) return 'leaving';
+    if (!this.#isBroker) return this.#hasStarted ? 'member' : 'unregistered';
+    return this.#broker === null ? 'unregistered' : this.#isFenced ? 'fenced' : 'member';
+  }
+
+  #describeStart(phase: NodePhase, logs: number, remainingLogs: number): string {
+    if (phase === 'stopping') return 'stopping';
+    if (!this.#foundation.metadata.isKnown) return 'waiting for the metadata of a majority of the controllers';
+    if (remainingLogs > 0) {
+      const percent = Math.floor((100 * (logs - remainingLogs)) / logs);
+      const done = `${logs - remainingLogs} of ${counted(logs, 'log')} (${percent} %)`;
+      return `${phase === 'recovering' ? 'recovering' : 'opening'} logs: ${done}`;
+    }
+    return phase === 'registering' ? 'registering with the active controller' : 'opening the listeners';
+  }
+
+  #readiness(): Verdict {
+    if (this.#isFenced) return no('the active controller has fenced this broker');
+    if (!this.#hasCaughtUp) {
+      if (!isCaughtUp(this.#foundation.metadata.member)) return no('catching up with the metadata');
+      const behind = this.#countBehind();
+      if (behind > 0) return no(`catching up: ${counted(behind, 'replica')} not in sync yet`);
+      this.#hasCaughtUp = true;
+    }
+    return yes('ready');
+  }
+
+  /** Leaves out what may take for ever: replicas without a leader, those that are offline, and those that a move adds. */
+  #countBehind(): number {
+    const { memory, localReplicas } = this.#foundation;
+    const { columns, table } = memory.ofControl;
+    const { nodeId } = this.#config;
+    const broker = this.#broker;
+    if (broker === null) return 0;
+    const [state, row] = [new PartitionState(), new RowPlacement()];
+    let behind = 0;
+    for (const slot of localReplicas.hosted.keys()) {
+      if (!columns.read(slot, state) || state.leader < 0 || state.isr.includes(nodeId)) continue;
+      const directory = state.directories[state.replicas.indexOf(nodeId)];
+      if (directory === undefined || !hasOnlineDirectory(broker, directory)) continue;
+      const isOffline = table.placement(slot, row) && row.state === replicaState.offline;
+      if (!isOffline && !state.addingReplicas.includes(nodeId)) behind++;
+    }
+    return behind;
+  }
+}
+
+const isCaughtUp = ({ isLed, consensus }: QuorumMember): boolean => isLed && consensus.isCaughtUp;
+
+const PHASES: Readonly<Record<Phase, NodePhase>> = {
+  starting: 'starting',
+  'awaiting quorum': 'starting',
+  opening: 'starting',
+  listening: 'starting',
+  registering: 'registering',
+  electing: 'registering',
+  ready: 'running',
+  'handing over': 'stopping',
+  stopping: 'stopping',
+  leaving: 'stopping',
+  ended: 'stopping',
+};
+
+/** The numbers of Kafka's `BrokerState`. */
+const BROKER_STATES: Readonly<Record<NodePhase, number>> = {
+  joining: 1,
+  starting: 1,
+  recovering: 2,
+  registering: 2,
+  running: 3,
+  stopping: 7,
+};
+const PENDING_SHUTDOWN = 6;

@@ -1,0 +1,173 @@
+import { controlClient } from '../../client/node_clients.ts';
+import type { Peers } from '../../client/peers.ts';
+import type { NodeConfig } from '../../config/node_config.ts';
+import type { Timer } from '../../port/clock.ts';
+import { ErrorCode } from '../../protocol/errors.ts';
+import { DESCRIBE_STALLS, type NodeCondition } from '../../protocol/schema/millrace/20009_describe_stalls.ts';
+import { PartitionState } from '../../shared-memory/partition_columns.ts';
+import type { ControlPorts } from '../control_ports.ts';
+import type { Foundation } from '../foundation.ts';
+import { listNodes } from '../status/listed_nodes.ts';
+import { no, type Verdict } from './health_messages.ts';
+import { decideRoll, type RollFacts } from './roll_decision.ts';
+
+export interface RollCheckOptions {
+  readonly ports: ControlPorts;
+  readonly config: NodeConfig;
+  readonly foundation: Foundation;
+  /** Returns what is wrong with this node as far as control knows, or ''. */
+  readonly ailment: () => string;
+  /** Asks the shards of this node too. */
+  readonly askItself: (answered: (condition: NodeCondition) => void) => void;
+}
+
+interface Round {
+  readonly asking: readonly ((verdict: Verdict) => void)[];
+  readonly peers: Peers;
+  readonly deadline: Timer;
+  readonly asked: readonly number[];
+  readonly silent: Set<number>;
+  /** The end of the metadata that this node had applied when the round began. Every node must have it in its log. */
+  readonly beganEnd: number;
+  /** The end of the newest metadata that any node has applied. */
+  appliedEnd: number;
+}
+
+/**
+ * Answers whether a node may be restarted now. The metadata alone cannot tell: it lists a node that has just died as in sync,
+ * and this node's copy may be old. So each round asks every voter and every unfenced broker how it is, waits until this node
+ * has the newest metadata that any of them has, and decides only then. Whatever goes wrong, the answer is no.
+ *
+ * A question is answered by a round that began after it. Questions share rounds, so their number costs nothing.
+ */
+export class RollCheck {
+  readonly #options: RollCheckOptions;
+  readonly #waiting: ((verdict: Verdict) => void)[] = [];
+  #round: Round | null = null;
+  #pause: Timer | null = null;
+
+  constructor(options: RollCheckOptions) {
+    this.#options = options;
+  }
+
+  ask(answered: (verdict: Verdict) => void): void {
+    this.#waiting.push(answered);
+    this.#begin();
+  }
+
+  /** Once a turn. Each change of the metadata causes one. */
+  tick(): void {
+    const round = this.#round;
+    if (round === null || round.silent.size > 0 || this.#appliedEnd < round.appliedEnd) return;
+    const isNew = this.#nodeIds().some((id) => !round.asked.includes(id));
+    this.#end(round, isNew ? no('a node has just joined') : this.#decide());
+  }
+
+  close(): void {
+    this.#round?.peers.close();
+    this.#round?.deadline.cancel();
+    this.#round = null;
+    this.#pause?.cancel();
+  }
+
+  get #appliedEnd(): number {
+    return this.#options.foundation.metadata.appliedOffset + 1;
+  }
+
+  #begin(): void {
+    if (this.#round !== null || this.#pause !== null || this.#waiting.length === 0) return;
+    const { ports, config, foundation, askItself } = this.#options;
+    const { metadata, links } = foundation;
+    const asked = this.#nodeIds();
+    const round: Round = {
+      asking: this.#waiting.splice(0),
+      // An old connection could fail although its node runs again, so each round has new ones.
+      peers: controlClient(ports, config.nodeId, { link: links.toControllers, requestTimeoutMs: ROUND_MS_MAX }),
+      deadline: ports.clock.schedule(ROUND_MS_MAX, () => {
+        const [id] = round.silent;
+        this.#end(round, no(id === undefined ? 'this node is behind with the metadata' : silence(id)));
+      }),
+      asked,
+      silent: new Set(asked),
+      beganEnd: this.#appliedEnd,
+      appliedEnd: 0,
+    };
+    this.#round = round;
+    const verdict = this.#decide();
+    if (!verdict.isOk) return this.#end(round, verdict);
+    for (const { nodeId, route } of listNodes(metadata, links)) {
+      if (nodeId === config.nodeId || !asked.includes(nodeId) || this.#round !== round) continue;
+      round.peers.setAddress(nodeId, route);
+      round.peers.send(nodeId, DESCRIBE_STALLS, { ofAllNodes: false }, (outcome) => {
+        // Apache Kafka does not serve the request. That it says so shows that it runs.
+        if ('failure' in outcome && outcome.failure === 'unsupported') return this.#take(round, nodeId, null);
+        if ('failure' in outcome || outcome.response.errorCode !== ErrorCode.NONE) {
+          return this.#end(round, no(silence(nodeId)));
+        }
+        this.#take(round, nodeId, outcome.response.nodeId < 0 ? null : outcome.response);
+      });
+    }
+    askItself((condition) => this.#take(round, config.nodeId, condition));
+  }
+
+  /** @param condition null from a node that does not tell it */
+  #take(round: Round, nodeId: number, condition: NodeCondition | null): void {
+    if (condition !== null) {
+      const { ailment, metadataEnd, appliedEnd } = condition;
+      if (condition.nodeId !== nodeId) return this.#end(round, no(silence(nodeId)));
+      if (ailment !== '') return this.#end(round, no(`node ${nodeId} ${ailment.slice(0, AILMENT_LENGTH_MAX)}`));
+      if (metadataEnd < round.beganEnd) return this.#end(round, no(`node ${nodeId} is behind with the metadata`));
+      round.appliedEnd = Math.max(round.appliedEnd, appliedEnd);
+    }
+    round.silent.delete(nodeId);
+    this.tick();
+  }
+
+  #end(round: Round, verdict: Verdict): void {
+    if (this.#round !== round) return;
+    const { clock } = this.#options.ports;
+    this.#round = null;
+    round.deadline.cancel();
+    round.peers.close();
+    this.#pause = clock.schedule(PAUSE_MS, () => {
+      this.#pause = null;
+      this.#begin();
+    });
+    for (const answered of round.asking) answered(verdict);
+  }
+
+  /** A fenced broker without a vote matters only if it has replicas, and the metadata shows that. */
+  #nodeIds(): number[] {
+    const { config, foundation } = this.#options;
+    const { log, image } = foundation.metadata;
+    const brokers = [...image.cluster.brokers.values()].filter(({ isFenced }) => !isFenced);
+    return [...new Set([config.nodeId, ...[...log.voters, ...brokers].map(({ id }) => id)])];
+  }
+
+  #decide(): Verdict {
+    const { config, foundation, ailment } = this.#options;
+    const { image, log } = foundation.metadata;
+    const own = ailment();
+    if (own !== '') return no(`node ${config.nodeId} ${own}`);
+    return decideRoll({ brokers: image.cluster.brokers, voters: log.voters.length, partitions: this.#partitions() });
+  }
+
+  *#partitions(): RollFacts['partitions'] {
+    const { metadata, memory, topicConfigs } = this.#options.foundation;
+    const state = new PartitionState();
+    for (const topic of metadata.image.topics()) {
+      const { minInsyncReplicas } = topicConfigs.of(topic);
+      for (const slot of topic.slots) {
+        if (slot >= 0 && memory.ofControl.columns.read(slot, state)) yield [state, minInsyncReplicas];
+      }
+    }
+  }
+}
+
+const silence = (nodeId: number): string => `node ${nodeId} does not respond`;
+
+/** A node waits two seconds for its shards before it answers. */
+const ROUND_MS_MAX = 3000;
+/** The time between two rounds. It limits what strangers can make the cluster do. */
+const PAUSE_MS = 500;
+const AILMENT_LENGTH_MAX = 200;

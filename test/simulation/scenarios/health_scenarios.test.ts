@@ -1,0 +1,88 @@
+/** Probes, events and the watchdog, on whole nodes under load. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { SimHealth } from '../sim_health.ts';
+import { ClusterScenario, type ScenarioOptions } from './cluster_scenario.ts';
+
+function observed(options: ScenarioOptions = {}) {
+  const all: SimHealth[] = [];
+  const scenario = new ClusterScenario({ ...options, prepare: (node) => all.push(new SimHealth(node)) });
+  const whole = (): void => {
+    scenario.until('all are ready', () => all.every(({ isReady }) => isReady));
+    for (let rounds = 0; !all[0]!.roll().isOk; rounds++) assert.ok(rounds < 30, all[0]!.roll().reason);
+  };
+  whole();
+  return { scenario, all, whole };
+}
+
+test('O2, O3: a restarted node is ready only when it is in sync, the others stay ready, and events say why', () => {
+  const { scenario, all, whole } = observed();
+  using _ = scenario;
+  const first = all[scenario.partition().leader - 1]!;
+  const others = all.filter((one) => one !== first);
+  const { nodeId } = first.node.config;
+  const until = (what: string, holds: () => boolean): void =>
+    scenario.until(what, () => (assert.ok(others.every(({ isReady }) => isReady)), holds()));
+  first.node.stop();
+  until('it is not ready', () => !first.isReady);
+  assert.equal(first.view.ready().reason, 'stopping');
+  assert.equal(others[0]!.roll().isOk, false);
+  until('it has stopped', () => first.node.state === 'down');
+  scenario.served();
+  first.node.start();
+  until('it is ready', () => (assert.ok(first.view?.live().isOk), first.node.state === 'up' && first.isReady));
+  assert.ok(scenario.partition().isr.includes(nodeId));
+  whole();
+  const causes = others[0]!.events().map(({ kind, cause }) => `${kind}: ${cause}`);
+  for (const cause of [
+    `leader: broker ${nodeId} is stopping`,
+    `isr: broker ${nodeId} is stopping`,
+    `member: broker ${nodeId} has stopped`,
+    `epoch: broker ${nodeId} has started again`,
+    `isr: the replica on broker ${nodeId} has caught up`,
+  ]) {
+    assert.ok(causes.includes(cause), `${cause} is not among\n${causes.join('\n')}`);
+  }
+  scenario.finish();
+});
+
+test('no restart is allowed from the moment of a fault, while the metadata still shows the node in sync', () => {
+  const { scenario, all, whole } = observed({ hasOwnController: true, lagMsMax: 30_000 });
+  using _ = scenario;
+  const [controller, asked, , victim] = all as [SimHealth, SimHealth, SimHealth, SimHealth];
+  const faults = {
+    'a blocked shard': () => victim.node.process!.threads.find(({ number }) => number === 1)!.stall(5000),
+    'a power cut': () => victim.node.cutPower(),
+    'a lost controller': () => controller.node.kill(),
+  };
+  for (const [name, strike] of Object.entries(faults)) {
+    scenario.world.runFor(600);
+    strike();
+    assert.equal(scenario.partition().isr.length, 3);
+    assert.equal(asked.roll().isOk, false, name);
+    assert.ok(asked.isReady, name);
+    for (const { node } of all) if (node.state === 'down') node.start();
+    whole();
+  }
+  assert.ok(
+    asked.events().some(({ kind, cause }) => kind === 'isr' && /^broker 4 (was fenced|has started)/.test(cause)),
+  );
+  scenario.finish();
+});
+
+test('O1, O4: after a crash of all nodes, each is alive while it waits, and a majority becomes ready without the rest', () => {
+  const { scenario, all } = observed({ lines: ['millrace.election.wait.ms=4000'] });
+  using _ = scenario;
+  const [first, second] = all as [SimHealth, SimHealth];
+  for (const { node } of all) node.kill();
+  first.node.start();
+  scenario.world.runFor(11_000);
+  assert.deepEqual([first.view.live().isOk, first.isReady], [true, false]);
+  assert.match(first.view.report.started.reason, /^waiting for the metadata/);
+  second.node.start();
+  scenario.until('logs are recovered', () => first.view.report.started.reason.startsWith('recovering logs: 0 of 1 '));
+  assert.deepEqual([first.view.live().isOk, first.isReady], [true, false]);
+  scenario.until('both are ready', () => first.isReady && second.isReady);
+  assert.equal(first.roll().isOk, false);
+  scenario.finish();
+});
