@@ -2,7 +2,6 @@
 import { get } from 'node:http';
 import type { BrokerProcess } from '../broker_process.ts';
 import { freePort } from '../free_port.ts';
-import { createTopic } from '../load/session.ts';
 import { cpuSecondsBetween, readProcessCpu } from '../measure/proc_stat.ts';
 import { pacedRow, single200 } from '../rows.ts';
 import { measure } from '../runner.ts';
@@ -100,13 +99,12 @@ async function whileScraping<Result>(httpPort: number, work: () => Promise<Resul
 
 async function largeScrapes({ broker, httpPort }: Observed, partitions: number): Promise<StateFigures> {
   const address = addressOf(broker);
-  const topic = { name: 'bench-observed', partitions: PARTITIONS_PER_GROUP };
   const groups = Array.from(
     { length: Math.floor(partitions / PARTITIONS_PER_GROUP) },
     (_, index) => `bench-observed-${index}`,
   );
-  await makeAndWritePartitions(address, partitions - topic.partitions);
-  await createTopic(address, topic.name, topic.partitions);
+  const { name } = await makeAndWritePartitions(address, partitions);
+  const topic = { name, partitions: PARTITIONS_PER_GROUP };
   await commitForGroups(address, topic, groups);
   await sleep(REST_MS);
   const memoryBefore = await settledMemory(broker.pid);

@@ -25,6 +25,7 @@ const TRY_AGAIN: readonly number[] = [3, 5, 6];
 const RETRY_MS = 10;
 
 export interface MadePartitions {
+  readonly name: string;
   readonly createdMs: number;
   readonly writtenMs: number;
   /** Deletes the topic. Pass the broker's address if it has changed. */
@@ -48,7 +49,7 @@ export async function makeAndWritePartitions(address: BrokerAddress, count: numb
   const remove = async (from = address): Promise<void> => {
     if (versions.deletesTopics) await deleteTopic(from, name);
   };
-  return { createdMs, writtenMs, remove };
+  return { name, createdMs, writtenMs, remove };
 }
 
 async function leaders(address: BrokerAddress, name: string, count: number, untilMs: number): Promise<TopicName> {
