@@ -36,7 +36,7 @@ const { dependencies } = JSON.parse(readFileSync('package.json', 'utf8')) as {
  * outside of it 3 to 5 ms each for the search of their files, which may be gone by the time a running node needs them.
  * Packages loaded late or with native parts stay outside.
  */
-const bundled = ['properties-file', 'snappyjs', 'hono', '@hono/node-server'];
+const bundled = ['properties-file', 'snappyjs', 'hono'];
 const external = [
   /^node:/,
   ...Object.keys(dependencies)

@@ -33,6 +33,8 @@ export interface ClusterNode {
   readonly bootstrap: string;
   readonly host: string;
   readonly port: number;
+  /** Where metrics and health are served. Null unless `config` has `millrace.http.listener`. With port 0, a start changes it. */
+  readonly httpUrl: string | null;
   readonly dataDirectory: string;
   /** `failed` means that the node has ended by itself. */
   readonly state: 'starting' | 'running' | 'paused' | 'stopping' | 'stopped' | 'killed' | 'failed';

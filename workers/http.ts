@@ -4,7 +4,9 @@ import { parentPort, workerData } from 'node:worker_threads';
 import { OBSERVED_BOOT } from '../src/control/observed_boot.ts';
 import { ObservedNode } from '../src/http/observed_node.ts';
 import { buildParts } from '../src/http/parts.ts';
+import { rareLogOf } from '../src/http/rare_log.ts';
 import { startServer } from '../src/http/server.ts';
+import { useLightGlobals } from '../src/http/transport/light_globals.ts';
 import type { HttpProgramBoot, HttpThreadEvent } from '../src/http_thread.ts';
 import { diskOptions } from '../src/machine.ts';
 import { createClock } from '../src/platform/clock.ts';
@@ -13,7 +15,9 @@ import { createKernels } from '../src/platform/kernels.ts';
 import { createLog, logToTerminal } from '../src/platform/log.ts';
 import { openMailbox } from '../src/platform/mailboxes.ts';
 import { takenBy } from '../src/platform/port_probe.ts';
+import { messageOf } from '../src/platform/thrown_values.ts';
 
+useLightGlobals();
 const { config, poolBudget, ends, sendsLines, ownsProcess } = workerData as HttpProgramBoot;
 const tell = (event: HttpThreadEvent): void => parentPort!.postMessage(event);
 const write = (line: string): void => tell({ kind: 'log', line });
@@ -30,6 +34,11 @@ const host = {
 host.mailboxes[0]!.receive(OBSERVED_BOOT, (boot) => (host.node = new ObservedNode(boot, host)));
 const { host: address, port } = config.http.listener!;
 startServer(host, buildParts(host)).then(
-  (bound) => tell({ kind: 'listening', port: bound.port }),
+  (bound) => {
+    // This thread has no data to protect, and its end would make a probe restart a healthy node.
+    const log = rareLogOf(host.log, host.clock);
+    process.on('uncaughtException', (error) => log.error('the HTTP thread has met a bug', { why: messageOf(error) }));
+    tell({ kind: 'listening', port: bound.port });
+  },
   (error: Error) => tell({ kind: 'refused', taken: takenBy(address, port, error, 'http') }),
 );

@@ -1,5 +1,4 @@
 import { addressText, isEveryAddress, isLoopback, parseAddress, type Address } from './address.ts';
-import type { ListenerConfig, LinksConfig } from './node_config.ts';
 import type { Findings } from './problems.ts';
 import { readListenerTls, type ListenerTls } from './tls_config.ts';
 import type { ConfigValues } from './values.ts';
@@ -25,14 +24,22 @@ export const HTTP_LISTENER = 'HTTP';
 
 /** What the HTTP side depends on in the rest of the configuration. */
 interface Surroundings {
-  readonly listeners: readonly ListenerConfig[];
-  readonly links: LinksConfig;
+  readonly listeners: readonly OtherListener[];
+  readonly links: Readonly<Record<'toBrokers' | 'toControllers', { readonly login: object | null }>>;
+}
+
+interface OtherListener extends Address {
+  readonly name: string;
+  readonly tls: ListenerTls | null;
+  readonly sasl: object | null;
 }
 
 /** @param node null if the listeners have errors */
 export function readHttpConfig(values: ConfigValues, node: Surroundings | null, findings: Findings): HttpConfig {
-  const listener = readListener(values, node?.listeners ?? [], findings);
-  const tls = listener !== null && values.boolean('millrace.http.tls.enable') ? readTls(values, findings) : null;
+  const others = node?.listeners ?? [];
+  const listener = readListener(values, others, findings);
+  const tls =
+    listener !== null && values.boolean('millrace.http.tls.enable') ? readTls(values, others, findings) : null;
   const isSecured =
     values.text('authorizer.class.name') !== '' || asksForCertificate(tls) || (node !== null && hasLogins(node));
   return {
@@ -56,7 +63,7 @@ export function exposesPasswords({ listener, tls, isSecured }: HttpConfig): bool
   return isSecured && tls === null && listener !== null && !isLoopback(listener.host);
 }
 
-function readListener(values: ConfigValues, others: readonly ListenerConfig[], findings: Findings): Address | null {
+function readListener(values: ConfigValues, others: readonly OtherListener[], findings: Findings): Address | null {
   const text = values.text(KEY);
   if (text === '') return null;
   const isOnEveryAddress = /^:\d+$/.test(text);
@@ -76,10 +83,12 @@ function readListener(values: ConfigValues, others: readonly ListenerConfig[], f
   return null;
 }
 
-function readTls(values: ConfigValues, findings: Findings): ListenerTls | null {
+function readTls(values: ConfigValues, others: readonly OtherListener[], findings: Findings): ListenerTls | null {
   const tls = readListenerTls(values, HTTP_LISTENER, 'SSL', 'server', findings);
-  // Probes have no certificate. Only the listener's own key can lock them out.
-  return tls?.inheritsClientAuth && tls.clientAuth === 'required' ? { ...tls, clientAuth: 'requested' } : tls;
+  if (tls === null || !tls.inheritsClientAuth) return tls;
+  // The common key makes a certificate a login only if it does so for a listener. It never locks out probes, which have none.
+  const isLogin = others.some((other) => other.tls?.inheritsClientAuth && asksForCertificate(other.tls));
+  return { ...tls, clientAuth: isLogin ? 'requested' : 'none' };
 }
 
 function hasLogins({ listeners, links }: Surroundings): boolean {

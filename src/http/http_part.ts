@@ -25,6 +25,9 @@ export interface HttpHost {
   readonly killProcess?: (() => void) | undefined;
 }
 
+/** What the server itself needs. */
+export type ServerHost = Pick<HttpHost, 'config' | 'clock' | 'kernels' | 'log' | 'node'>;
+
 /** One feature of the HTTP side. */
 export interface HttpPart {
   readonly routes?: readonly Route[];

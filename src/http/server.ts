@@ -1,26 +1,70 @@
-import { serve } from '@hono/node-server';
+import type { Context } from 'hono';
 import { Hono } from 'hono/tiny';
 
-import { Exposition } from '../metrics/exposition.ts';
-import type { HttpHost, HttpPart } from './http_part.ts';
+import { HTTP_METRICS } from '../metrics/http_metrics.ts';
+import { messageOf } from '../platform/thrown_values.ts';
+import { Access } from './access/access.ts';
+import type { Refusal } from './access/refusal.ts';
+import type { HttpPart, ServerHost } from './http_part.ts';
+import { rareLogOf } from './rare_log.ts';
+import { Scrapes } from './scrapes.ts';
+import { Connections } from './transport/connections.ts';
+import type { Caller } from './transport/exchange.ts';
+import { listen, type Listening } from './transport/listener.ts';
 
-/** Serves the routes and the metrics of all parts. */
-export function startServer(host: HttpHost, parts: readonly HttpPart[]): Promise<{ readonly port: number }> {
-  const app = new Hono();
-  for (const route of parts.flatMap(({ routes }) => routes ?? [])) {
-    app.get(route.path, (context) => route.respond(context));
+type Served = { Bindings: Caller };
+
+/** Serves the routes and the metrics of all parts. Rejects if the port cannot be opened. */
+export function startServer(host: ServerHost, parts: readonly HttpPart[]): Promise<Listening> {
+  const { config, clock, log } = host;
+  const rareLog = rareLogOf(log, clock);
+  const connections = new Connections(clock);
+  const access = new Access(host);
+  const routes = parts.flatMap((part) => part.routes ?? []);
+  const paths = ['/metrics', ...routes.map(({ path }) => path)];
+  /** By path, and then by status. */
+  const responses = new Map([...paths, OTHER].map((path) => [path, new Map<number, number>()]));
+  const own: HttpPart = {
+    collect(exposition) {
+      exposition.begin(HTTP_METRICS.responses);
+      for (const [path, counts] of responses) for (const [code, count] of counts) exposition.sample(count, path, code);
+      exposition.single(HTTP_METRICS.connections, connections.size);
+      exposition.begin(HTTP_METRICS.drops);
+      for (const [reason, count] of connections.drops) exposition.sample(count, reason);
+      exposition.single(HTTP_METRICS.failures, scrapes.failures);
+    },
+  };
+  const scrapes: Scrapes = new Scrapes(host, [...parts, own], rareLog);
+
+  const app = new Hono<Served>();
+  app.use(async (context, next) => {
+    await next();
+    const counts = responses.get(context.req.path) ?? responses.get(OTHER)!;
+    counts.set(context.res.status, (counts.get(context.res.status) ?? 0) + 1);
+  });
+  for (const route of routes) {
+    app.get(route.path, async (context) => {
+      const refusal = route.access === 'health' ? null : await access.toPrivate(context.env);
+      return refusal === null ? route.respond(context) : refused(context, refusal);
+    });
   }
-  app.get('/metrics', (context) =>
-    context.body(ReadableStream.from(scrape(host, parts)), 200, { 'content-type': METRICS_TYPE }),
-  );
-  const { host: hostname, port } = host.config.http.listener!;
-  return new Promise((resolve, reject) => serve({ fetch: app.fetch, hostname, port }, resolve).on('error', reject));
+  app.get('/metrics', async (context) => {
+    const refusal = await access.toNames(context.env);
+    if (refusal !== null && !refusal.isAnonymous) return refused(context, refusal);
+    const whyHidden = refusal && `Metrics that name topics, groups or users are left out: ${refusal.why}`;
+    return new Response(scrapes.text(context.env.connection, whyHidden), { headers: { 'content-type': METRICS_TYPE } });
+  });
+  app.notFound((context) => context.text(`this node serves ${paths.join(', ')}\n`, 404));
+  app.onError((error, context) => {
+    rareLog.error('an HTTP request has failed', { path: context.req.path, why: messageOf(error) });
+    return context.text("the request has failed; the node's log says why\n", 500);
+  });
+  return listen({ config: config.http, application: app.fetch, connections, log, rareLog });
 }
 
-function* scrape({ kernels }: HttpHost, parts: readonly HttpPart[]): Iterable<Uint8Array> {
-  const exposition = new Exposition((text) => kernels.encodeText(text), true);
-  for (const part of parts) for (const _ of part.collect?.(exposition) ?? []) yield* exposition.take();
-  yield* exposition.take();
+function refused(context: Context<Served>, { status, why, headers }: Refusal): Response {
+  return context.text(`${why}\n`, status, headers);
 }
 
+const OTHER = 'other';
 const METRICS_TYPE = 'text/plain; version=0.0.4; charset=utf-8';

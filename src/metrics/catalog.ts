@@ -1,5 +1,6 @@
 import { COORDINATOR_METRICS, GROUP_METRICS, LAG_METRICS, TRANSACTION_METRICS } from './coordinator_metrics.ts';
 import { HEALTH_METRICS } from './health_metrics.ts';
+import { HTTP_METRICS } from './http_metrics.ts';
 import type { MetricSection } from './metric.ts';
 import { PARTITION_METRICS, REPLICATION_METRICS, STORAGE_METRICS } from './partition_metrics.ts';
 import { CONTROLLER_METRICS, QUORUM_METRICS } from './quorum_metrics.ts';
@@ -24,6 +25,7 @@ export const METRIC_SECTIONS: readonly MetricSection[] = [
   { title: 'Coordinators', metrics: COORDINATOR_METRICS },
   { title: 'Health', metrics: HEALTH_METRICS },
   { title: 'Threads', metrics: THREAD_METRICS },
+  { title: 'HTTP', metrics: HTTP_METRICS },
   { title: 'Process', metrics: PROCESS_METRICS },
   { title: 'Client metrics and OTLP', metrics: TELEMETRY_METRICS },
 ];

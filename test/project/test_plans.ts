@@ -51,6 +51,7 @@ const slow = select(
   'bench/targets.',
   'control/quorum/quorum_member.',
   'controller-client/membership.',
+  'http/server.',
   'log/log_recovery.',
   'log/replacement_interplay.',
   'metadata/crash_steps.',

@@ -23,6 +23,8 @@ export interface DevSurroundings {
 }
 
 const REFRESH_MS = 500;
+/** The default of a single node, so that the same scrape configuration finds the first one. */
+const HTTP_PORT = 9404;
 
 /** Executes `millrace dev`. Returns the exit code. */
 export async function runDev(request: DevRequest, output: Output, surroundings: DevSurroundings): Promise<number> {
@@ -35,6 +37,7 @@ export async function runDev(request: DevRequest, output: Output, surroundings: 
       {
         nodes: request.nodes,
         port: request.port,
+        httpPort: request.port === 0 ? 0 : HTTP_PORT,
         dataDirectory: request.dataDirectory,
         settingsOf: () => request.entries,
         warn: (text) => output.complain(`warning: ${visibleText(text)}\n`),
@@ -52,6 +55,9 @@ export async function runDev(request: DevRequest, output: Output, surroundings: 
   const seconds = ((performance.now() - startMs) / 1000).toFixed(1);
   session.begin(cluster, [
     `Millrace ${surroundings.version}: ${nodes}, started in ${seconds} s`,
+    ...cluster.nodes.flatMap(({ id, httpUrl }) =>
+      httpUrl === null ? [] : `  metrics of node ${id} at ${httpUrl}/metrics`,
+    ),
     ...introduction(
       cluster.nodes.map(({ bootstrap }) => bootstrap),
       cluster.dataDirectory,

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { FormatMachine } from '../format/format_command.ts';
 import { loadConfig, type Surroundings } from '../common/start_options.ts';
+import { addressText } from '../../config/address.ts';
 import type { NodeConfig, SecurityProtocol } from '../../config/node_config.ts';
 import type { ConfigEntry } from '../../config/origin.ts';
 import { DiskError } from '../../port/disk.ts';
@@ -34,6 +35,11 @@ export interface LocalClusterOptions {
   readonly nodes: number;
   /** Port for the clients of the first node. Each further node has the next one. 0 selects free ports. */
   readonly port: number;
+  /**
+   * Port for the metrics of the first node. Each further node has the next one, or any free port if that is taken. 0 selects
+   * free ports. Default: the nodes serve no HTTP.
+   */
+  readonly httpPort?: number;
   /** Where the nodes store their data. Null for a temporary directory, which is removed at the end. */
   readonly dataDirectory: string | null;
   /** The name of the listener for clients. Default: `PLAINTEXT`. Any other needs its configs in `settingsOf`. */
@@ -102,23 +108,14 @@ export class LocalCluster {
       resources.defer(() => held.release());
       return held;
     };
-    const clientPorts: HeldPort[] = [];
-    for (let at = 0; at < options.nodes; at++) clientPorts.push(await hold(options.port === 0 ? 0 : options.port + at));
-    const controllerPorts: HeldPort[] = [];
-    for (let at = 0; at < controllerCount(options.nodes); at++) controllerPorts.push(await hold(0));
-
-    const voters = controllerPorts.map(({ port }, at) => `${at + 1}@${HOST}:${port}`).join(',');
-    const plans = clientPorts.map((clientPort, at) =>
-      planNode(
-        at + 1,
-        clientPort,
-        controllerPorts[at] ?? null,
-        voters,
-        join(dataDirectory, `node-${at + 1}`),
-        options,
-        machine,
-      ),
+    const held = await holdPorts(options, hold);
+    const voters = held
+      .flatMap(({ controller }, at) => (controller ? `${at + 1}@${HOST}:${controller.port}` : []))
+      .join();
+    const plans = held.map((ports, at) =>
+      planNode(at + 1, ports, voters, join(dataDirectory, `node-${at + 1}`), options, machine),
     );
+    checkHttpListeners(plans);
     const clusterId = format(plans, machine);
 
     const logFailure = Promise.withResolvers<never>();
@@ -137,14 +134,14 @@ export class LocalCluster {
       const node: NodeProcess = new NodeProcess({
         id,
         host: HOST,
-        port: ports[0]!.port,
-        controllerPort: ports[1]?.port ?? null,
+        port: ports.client.port,
+        controllerPort: ports.controller?.port ?? null,
         dataDirectory: directory,
         program: machine.program,
         nodeOptions: machine.nodeOptions,
         settings,
         secrets,
-        starting: () => ports.forEach((port) => port.lend()),
+        starting: () => [ports.client, ports.controller, ports.http].forEach((port) => port?.lend()),
         changed: () => {
           watch();
           options.changed(node);
@@ -174,6 +171,32 @@ export class LocalCluster {
   }
 }
 
+/** The ports of one node. */
+interface NodePorts {
+  readonly client: HeldPort;
+  /** Null if the node is only a broker. */
+  readonly controller: HeldPort | null;
+  readonly http: HeldPort | null;
+}
+
+async function holdPorts(
+  { nodes, port, httpPort }: LocalClusterOptions,
+  hold: (port: number) => Promise<HeldPort>,
+): Promise<readonly NodePorts[]> {
+  const holdNext = (first: number, at: number): Promise<HeldPort> => hold(first === 0 ? 0 : first + at);
+  // The ports for clients come first, so that no other use takes one of them.
+  const clients: HeldPort[] = [];
+  for (let at = 0; at < nodes; at++) clients.push(await holdNext(port, at));
+  const all: NodePorts[] = [];
+  for (const [at, client] of clients.entries()) {
+    const controller = at < controllerCount(nodes) ? await hold(0) : null;
+    const isForClients = httpPort !== undefined && clients.some((one) => one.port === httpPort + at);
+    const http = httpPort === undefined ? null : await holdNext(isForClients ? 0 : httpPort, at).catch(() => hold(0));
+    all.push({ client, controller, http });
+  }
+  return all;
+}
+
 function controllerCount(nodes: number): number {
   return nodes < CONTROLLERS_MAX ? 1 : CONTROLLERS_MAX;
 }
@@ -181,8 +204,7 @@ function controllerCount(nodes: number): number {
 interface NodePlan {
   readonly id: number;
   readonly dataDirectory: string;
-  /** The port for clients, and the one for controllers if the node is one. */
-  readonly ports: readonly HeldPort[];
+  readonly ports: NodePorts;
   readonly settings: ReadonlyMap<string, string>;
   readonly secrets: readonly string[];
   readonly config: NodeConfig;
@@ -213,7 +235,6 @@ function defaultsOf(id: number, nodes: number): Readonly<Record<string, string>>
     'offsets.topic.replication.factor': replicas,
     'transaction.state.log.replication.factor': replicas,
     'millrace.shards': '1',
-    'millrace.http.listener': '',
     'broker.session.timeout.ms': '3000',
     'broker.heartbeat.interval.ms': '500',
     // A test that kills all nodes and starts only some must get its leaders before `waitForTopic` gives up.
@@ -224,13 +245,13 @@ function defaultsOf(id: number, nodes: number): Readonly<Record<string, string>>
 
 function planNode(
   id: number,
-  clientPort: HeldPort,
-  controllerPort: HeldPort | null,
+  ports: NodePorts,
   voters: string,
   dataDirectory: string,
   { nodes, protocol = 'PLAINTEXT', settingsOf, warn }: LocalClusterOptions,
   { facts }: LocalMachine,
 ): NodePlan {
+  const { client: clientPort, controller: controllerPort, http } = ports;
   const given = settingsOf(id);
   const misplaced = given.find(({ name }) => OWN_KEYS.includes(name));
   if (misplaced !== undefined) {
@@ -240,6 +261,7 @@ function planNode(
   }
   const settings = new Map([
     ...Object.entries(defaultsOf(id, nodes)),
+    ['millrace.http.listener', http === null ? '' : `${HOST}:${http.port}`],
     ...given.map(({ name, text }) => [name, text] as const),
     ...Object.entries({
       'node.id': String(id),
@@ -266,8 +288,15 @@ function planNode(
   // The configs of the others are the same, or nearly so.
   if (id === 1) for (const warning of resolved.warnings) warn(warning);
   if (resolved.node === null) throw new Error(resolved.errors.join('; '));
-  const ports = controllerPort === null ? [clientPort] : [clientPort, controllerPort];
   return { id, dataDirectory, ports, settings, secrets, config: resolved.node };
+}
+
+/** One value for all nodes is an easy slip. The node that comes second would blame another process. */
+function checkHttpListeners(plans: readonly NodePlan[]): void {
+  const fixed = plans.flatMap(({ config }) => (config.http.listener?.port ? addressText(config.http.listener) : []));
+  const shared = fixed.find((address, at) => fixed.indexOf(address) !== at);
+  if (shared === undefined) return;
+  throw new Error(`millrace.http.listener = ${shared} is set for several nodes. Port 0 gives each a free port.`);
 }
 
 /** The start files name the controllers, so a stored cluster keeps its number of nodes. */

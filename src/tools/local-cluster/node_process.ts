@@ -33,8 +33,9 @@ export interface NodeProcessOptions {
   readonly log: (line: string) => void;
 }
 
-/** The first line that a node prints to standard output. It is ready then. */
-const READY = /^Millrace .* started in /;
+/** A line of the banner, which a node prints to standard output when it is ready. It follows that of `METRICS`. */
+const READY = /^ {2}data in /;
+const METRICS = /^ {2}metrics at (\S+)\/metrics/;
 /** The line of an error: the node's own, or the one that Node prints for an uncaught exception. */
 const ERROR = /^(?:error|\w*Error(?: \[\w+\])?): /;
 /** A clean stop takes at most `broker.session.timeout.ms`, and then a few seconds for the clients. */
@@ -50,6 +51,8 @@ export class NodeProcess {
   readonly port: number;
   readonly controllerPort: number | null;
   readonly dataDirectory: string;
+  /** Where the node has served metrics and health since its last start. Null if it has not. */
+  httpUrl: string | null = null;
   readonly #options: NodeProcessOptions;
   #child: ChildProcess | null = null;
   #state: NodeState = 'stopped';
@@ -106,6 +109,7 @@ export class NodeProcess {
     const ended = Promise.withResolvers<void>();
     this.#ended = ended.promise;
     createInterface({ input: child.stdout! }).on('line', (line) => {
+      this.httpUrl = METRICS.exec(line)?.[1] ?? this.httpUrl;
       if (READY.test(line)) ready.resolve();
     });
     createInterface({ input: child.stderr! }).on('line', (line) => this.#printed(line));

@@ -5,6 +5,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { test } from 'node:test';
+import { get } from '../../http/http_client.ts';
 import { hangLimitMs } from '../../processes/hang_limit.ts';
 import { root } from '../../project/source_files.ts';
 
@@ -23,6 +24,7 @@ test('without a terminal, the command prints changes and reads commands', { time
     }
   };
   match(await line(/Millrace/), /^Millrace \S+: one node, started in [\d.]+ s$/);
+  const metrics = /http:\S+/.exec(await line(/metrics of node 1 at/))![0];
   const directory = /data in (\S+), removed/.exec(await line(/data in/))![1]!;
   equal(existsSync(directory), true);
   await line(/--create --topic orders/);
@@ -32,6 +34,7 @@ test('without a terminal, the command prints changes and reads commands', { time
   child.stdin.write('kill 2\nstart 1\n');
   await line(/Unknown command 'kill 2'/);
   await line(/node 1 is running/);
+  equal((await get(metrics)).status, 200);
   child.stdin.write('quit\n');
   await line(/stopping/);
   equal((await exited)[0], 0);

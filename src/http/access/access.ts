@@ -1,0 +1,79 @@
+import { hostKind, isLoopback } from '../../config/address.ts';
+import type { ServerHost } from '../http_part.ts';
+import type { Caller } from '../transport/exchange.ts';
+import type { Logins } from './logins.ts';
+import type { Refusal } from './refusal.ts';
+
+/** Decides who sees more than health and the metrics without names. Each method returns null if the client may. */
+export class Access {
+  readonly #host: ServerHost;
+  #logins: Promise<Logins> | null = null;
+
+  constructor(host: ServerHost) {
+    this.#host = host;
+  }
+
+  /** Decides on the metrics that name topics, groups or users. */
+  async toNames(caller: Caller): Promise<Refusal | null> {
+    if (this.#host.config.http.hasPublicNames || !this.#isSecured()) return null;
+    if (!hasCredentials(caller)) return { ...NO_LOGIN, why: 'log in, or set millrace.http.public.names.enable=true' };
+    return this.#logIn(caller);
+  }
+
+  /** Decides on all that is neither health nor metrics. */
+  async toPrivate(caller: Caller): Promise<Refusal | null> {
+    if (this.#isSecured()) return hasCredentials(caller) ? this.#logIn(caller) : NO_LOGIN;
+    return this.#host.config.http.servesRemoteClients || isLocal(caller) ? null : NOT_LOCAL;
+  }
+
+  async #logIn(caller: Caller): Promise<Refusal | null> {
+    this.#logins ??= import('./logins.ts').then(({ Logins }) => new Logins(this.#host));
+    const refusal = await (await this.#logins).admit(caller);
+    return refusal?.status === 401 ? { ...refusal, headers: CHALLENGE } : refusal;
+  }
+
+  /** The start file does not say everything: a controller may have no logins itself, and a listener may get them later. */
+  #isSecured(): boolean {
+    const { config, node } = this.#host;
+    if (config.http.isSecured || node === null) return config.http.isSecured;
+    const { cluster, configs } = node.image();
+    return cluster.brokers.values().some(({ id, endpoints }) => {
+      const stored = configs.ofBroker(id);
+      return (
+        endpoints.some(({ securityProtocol }) => SASL_PROTOCOLS.includes(securityProtocol)) ||
+        [...stored.cluster, ...stored.node].some(
+          ([key, text]) => key.endsWith('ssl.client.auth') && /^\s*req/i.test(text),
+        )
+      );
+    });
+  }
+}
+
+function hasCredentials({ connection, headers }: Caller): boolean {
+  return headers.authorization !== undefined || connection.peerSubject !== null;
+}
+
+/**
+ * Whether a program of this machine asks for itself. A proxy asks for others. So does a browser whose page has pointed its own
+ * name at this machine (DNS rebinding), which shows in the header Host.
+ */
+function isLocal({ connection, headers }: Caller): boolean {
+  const host = (headers.host ?? 'localhost').toLowerCase().replace(/:\d*$/, '');
+  const isOwnName = /^(?:.+\.)?localhost\.?$|^\[[\da-f:.]+\]$/.test(host) || hostKind(host) === 'ipv4';
+  const isForwarded = ['forwarded', 'x-forwarded-for', 'x-real-ip'].some((name) => name in headers);
+  return isLoopback(connection.address) && isOwnName && !isForwarded;
+}
+
+/** Kafka's numbers of SASL_PLAINTEXT and SASL_SSL. */
+const SASL_PROTOCOLS = [2, 3];
+const CHALLENGE = { 'www-authenticate': 'Basic realm="Millrace", charset="UTF-8"' };
+const NO_LOGIN: Refusal = {
+  status: 401,
+  why: 'log in as a user of the cluster, with a password, a bearer token or a client certificate',
+  headers: CHALLENGE,
+  isAnonymous: true,
+};
+const NOT_LOCAL: Refusal = {
+  status: 403,
+  why: 'this is served only to the machine of the node, at localhost; millrace.http.remote.enable=true opens it to all',
+};

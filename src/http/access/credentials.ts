@@ -1,0 +1,90 @@
+import { isSameDigest } from '../../base/same_digest.ts';
+import { isLoopback } from '../../config/address.ts';
+import type { NodeConfig } from '../../config/node_config.ts';
+import { readOAuthServer } from '../../config/oauth_server_config.ts';
+import type { LoginFailure, ServerExchange, ServerStep } from '../../security/sasl/mechanism.ts';
+import { formatBearerMessage } from '../../security/sasl/oauth/bearer_message.ts';
+import { oauthServer } from '../../security/sasl/oauth/oauthbearer.ts';
+import { plainServer } from '../../security/sasl/plain.ts';
+import { ScramAccounts } from '../../security/sasl/scram_accounts.ts';
+import type { ServerTools } from '../../security/sasl/tools.ts';
+import { newSalt, SCRAM_MECHANISMS, scramKeys, type ScramMechanism } from '../../security/scram_credential.ts';
+
+/** The principal of the client, or why its login has failed. */
+export type Outcome = string | Pick<LoginFailure, 'user' | 'why'>;
+
+/** Checks passwords and tokens as the node's listeners with SASL would. */
+export class Credentials {
+  readonly #tools: ServerTools;
+  readonly #plain: readonly (() => ServerExchange)[];
+  readonly #scram: readonly { readonly mechanism: ScramMechanism; readonly accounts: ScramAccounts }[];
+  readonly #bearer: readonly (() => ServerExchange)[];
+  /** A keyed digest of the password that has fitted a SCRAM credential. It goes when the credential is changed or removed. */
+  readonly #fitted = new WeakMap<object, Uint8Array>();
+  readonly #key: Uint8Array;
+
+  constructor({ listeners, http }: NodeConfig, tools: ServerTools) {
+    const offered = listeners.flatMap(({ sasl }) => sasl?.mechanisms ?? []);
+    const named = (wanted: string): typeof offered => offered.filter(({ name }) => name === wanted);
+    this.#tools = tools;
+    this.#key = newSalt(tools.entropy);
+    this.#plain = named('PLAIN').map((config) => plainServer(config, tools));
+    // Where no listener has SASL, SCRAM users are how an administrator gives out passwords for HTTP.
+    this.#scram = SCRAM_MECHANISMS.filter(({ name }) => offered.length === 0 || named(name).length > 0).map(
+      (mechanism) => ({ mechanism, accounts: new ScramAccounts(mechanism, new Map(), tools) }),
+    );
+    // Unsigned tokens are for tests, and only on loopback.
+    this.#bearer = named('OAUTHBEARER')
+      .filter((config) => readOAuthServer(config).keys !== null || isLoopback(http.listener!.host))
+      .map((config) => oauthServer(config, tools));
+  }
+
+  /** Checks the credentials of the scheme Basic (RFC 7617). Blocks for some milliseconds, unless they have fitted before. */
+  ofPassword(base64: string): Outcome {
+    const [, user, password] = /^([^:\0]+):([^\0]+)$/.exec(Buffer.from(base64, 'base64').toString()) ?? [];
+    if (user === undefined || password === undefined) return { user: null, why: 'the header has no user and password' };
+    const { digests, kernels } = this.#tools;
+    const reasons = new Set<string>();
+    for (const begin of this.#plain) {
+      let outcome!: Outcome;
+      begin().step(kernels.encodeText(`\0${user}\0${password}`), (step) => (outcome = outcomeOf(step)));
+      if (typeof outcome === 'string') return outcome;
+      reasons.add(outcome.why);
+    }
+    const bytes = kernels.encodeText(password);
+    const keyed = digests.hmac('sha256', this.#key, bytes);
+    const found = this.#scram.map(({ mechanism, accounts }) => ({ ...mechanism, ...accounts.find(user, false) }));
+    const hasFitted = found.some(({ credential }) => isSameDigest(this.#fitted.get(credential) ?? NONE, keyed));
+    if (hasFitted) return `User:${user}`;
+    for (const { digest, credential, identity } of found) {
+      // A user who does not exist has a decoy, which takes as long.
+      const salted = digests.pbkdf2(digest, bytes, credential.salt, credential.iterations);
+      const fits = isSameDigest(scramKeys(digests, digest, salted).storedKey, credential.storedKey);
+      if (fits && typeof identity !== 'string') {
+        this.#fitted.set(credential, keyed);
+        return identity.principal;
+      }
+      reasons.add(typeof identity === 'string' ? 'the user does not exist' : WRONG);
+    }
+    return { user, why: reasons.has(WRONG) ? WRONG : ([...reasons][0] ?? 'no listener offers PLAIN or SCRAM') };
+  }
+
+  /** Checks the token of the scheme Bearer (RFC 6750). */
+  async ofToken(token: string): Promise<Outcome> {
+    const message = this.#tools.kernels.encodeText(formatBearerMessage(token, []));
+    let outcome: Outcome = { user: null, why: 'no listener offers OAUTHBEARER with signed tokens' };
+    for (const begin of this.#bearer) {
+      outcome = outcomeOf(await new Promise<ServerStep>((resolve) => begin().step(message, resolve)));
+      if (typeof outcome === 'string') break;
+    }
+    return outcome;
+  }
+}
+
+/** PLAIN and OAUTHBEARER decide in their first step. */
+function outcomeOf(step: ServerStep): Outcome {
+  return step.kind === 'success' ? step.identity.principal : step.kind === 'failure' ? step : step.failure!;
+}
+
+const NONE = new Uint8Array(0);
+const WRONG = 'the password is wrong';

@@ -1,0 +1,113 @@
+import type { Socket } from 'node:net';
+
+import type { Clock, Timer } from '../../port/clock.ts';
+
+export const CONNECTIONS_MAX = 128;
+/** For the TLS handshake and the first request together. */
+export const FIRST_REQUEST_MS_MAX = 10_000;
+/** Until the next request is complete. Prometheus scrapes once a minute by default, and keeps its connection. */
+export const IDLE_MS_MAX = 75_000;
+/** From a request until the kernel has taken all of its response. */
+export const RESPONSE_MS_MAX = 30_000;
+/** Requests that a client may have sent ahead on one connection. */
+export const PIPELINED_MAX = 8;
+
+/** Why the node has closed a connection. */
+export type DropReason = 'crowded' | 'slow' | 'pipelined' | 'malformed' | 'tls';
+
+type Closable = Pick<Socket, 'destroy'> & { once(event: 'close', listener: () => void): unknown };
+
+/**
+ * The open connections. A new one is never refused, so that a probe gets in however many idle clients there are. The address
+ * with the most connections loses one instead.
+ */
+export class Connections {
+  readonly drops = new Map<DropReason, number>();
+  readonly #clock: Pick<Clock, 'schedule'>;
+  /** Oldest first. */
+  readonly #open = new Set<Connection>();
+
+  constructor(clock: Pick<Clock, 'schedule'>) {
+    this.#clock = clock;
+  }
+
+  get size(): number {
+    return this.#open.size;
+  }
+
+  add(socket: Closable, address: string): Connection {
+    if (this.#open.size >= CONNECTIONS_MAX) this.#leastDeserving().close('crowded');
+    const connection = new Connection(socket, address, this.#clock, (reason) => {
+      this.#open.delete(connection);
+      if (reason !== null) this.drops.set(reason, (this.drops.get(reason) ?? 0) + 1);
+    });
+    this.#open.add(connection);
+    return connection;
+  }
+
+  #leastDeserving(): Connection {
+    const byAddress = [...Map.groupBy(this.#open, ({ address }) => address).values()];
+    const most = byAddress.reduce((one, other) => (other.length > one.length ? other : one));
+    return most.find(({ isAnswering }) => !isAnswering) ?? most[0]!;
+  }
+}
+
+/** One client. It always has a deadline, which no trickle of bytes extends. */
+export class Connection {
+  /** IP address. */
+  readonly address: string;
+  /** The subject of the client's verified certificate. */
+  peerSubject: string | null = null;
+  readonly #socket: Closable;
+  readonly #clock: Pick<Clock, 'schedule'>;
+  readonly #closed: (reason: DropReason | null) => void;
+  #deadline: Timer | null = null;
+  #requests = 0;
+  #isClosed = false;
+
+  constructor(
+    socket: Closable,
+    address: string,
+    clock: Pick<Clock, 'schedule'>,
+    closed: (reason: DropReason | null) => void,
+  ) {
+    this.address = address;
+    this.#socket = socket;
+    this.#clock = clock;
+    this.#closed = closed;
+    socket.once('close', () => this.close(null));
+    this.#allow(FIRST_REQUEST_MS_MAX, 'slow');
+  }
+
+  get isAnswering(): boolean {
+    return this.#requests > 0;
+  }
+
+  /** Returns whether a request that has arrived may be answered. If so, call `answered` afterwards. */
+  begin(): boolean {
+    if (this.#requests >= PIPELINED_MAX) this.close('pipelined');
+    if (this.#isClosed) return false;
+    if (this.#requests++ === 0) this.#allow(RESPONSE_MS_MAX, 'slow');
+    return true;
+  }
+
+  answered(): void {
+    if (this.#isClosed) return;
+    if (--this.#requests === 0) this.#allow(IDLE_MS_MAX, null);
+    else this.#allow(RESPONSE_MS_MAX, 'slow');
+  }
+
+  /** @param reason null if the client has done nothing wrong */
+  close(reason: DropReason | null): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#deadline?.cancel();
+    this.#socket.destroy();
+    this.#closed(reason);
+  }
+
+  #allow(ms: number, reason: DropReason | null): void {
+    this.#deadline?.cancel();
+    this.#deadline = this.#clock.schedule(ms, () => this.close(reason));
+  }
+}

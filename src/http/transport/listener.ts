@@ -1,0 +1,105 @@
+import { createServer as createHttpServer, type Server as HttpServer } from 'node:http';
+import { createServer, type AddressInfo, type Socket } from 'node:net';
+
+import type { HttpConfig } from '../../config/http_config.ts';
+import { addressesOf, listenAddressOf } from '../../platform/host_addresses.ts';
+import type { ReloadingContext } from '../../platform/tls/reloading.ts';
+import { messageOf } from '../../platform/thrown_values.ts';
+import type { Log } from '../../port/log.ts';
+import type { Connection, Connections } from './connections.ts';
+import { exchange, refuse, type Application } from './exchange.ts';
+
+/** For the request line and all headers. A bearer token with hundreds of groups has 20 kB. */
+export const HEADER_BYTES_MAX = 32 * 1024;
+
+export interface ListenerOptions {
+  readonly config: HttpConfig;
+  readonly application: Application;
+  readonly connections: Connections;
+  readonly log: Log;
+  /** For what a client can cause again and again. */
+  readonly rareLog: Log;
+}
+
+export interface Listening {
+  readonly port: number;
+  /** Accepts no further connections. */
+  close(): void;
+}
+
+/** Opens the port. Rejects with the error of the operating system. */
+export async function listen(options: ListenerOptions): Promise<Listening> {
+  const { config, connections, log, rareLog } = options;
+  const { host, port } = config.listener!;
+  const tls = config.tls && new (await import('../../platform/tls/reloading.ts')).ReloadingContext(config.tls, log);
+  const known = new WeakMap<object, Connection>();
+  const parser = createParser(options, known);
+  const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
+    socket.on('error', () => {});
+    if (socket.remoteAddress === undefined) return void socket.destroy();
+    const connection = connections.add(socket, socket.remoteAddress.replace(/^::ffff:(?=\d+\.)/, ''));
+    const serve = (stream: Socket): void => {
+      known.set(stream, connection);
+      parser.emit('connection', stream.setMaxListeners(0));
+    };
+    if (tls === null) serve(socket);
+    else secure(tls, socket, connection, serve, rareLog);
+  });
+  const address = host === '' ? {} : { host: listenAddressOf(await addressesOf(host)) ?? host };
+  await new Promise<void>((resolve, reject) => {
+    server.once('error', reject).listen({ ...address, port, exclusive: true }, resolve);
+  });
+  server.on('error', (error) => rareLog.warn('cannot accept an HTTP connection', { why: messageOf(error) }));
+  return { port: (server.address() as AddressInfo).port, close: () => void server.close() };
+}
+
+/** This server never listens. It gets the connections after their TLS handshake, and `Connection` has all deadlines. */
+function createParser({ application, rareLog }: ListenerOptions, known: WeakMap<object, Connection>): HttpServer {
+  const limits = { maxHeaderSize: HEADER_BYTES_MAX, insecureHTTPParser: false, keepAliveTimeout: 0 };
+  const parser = createHttpServer(limits, (incoming, outgoing) => {
+    const connection = known.get(incoming.socket);
+    if (connection === undefined || !connection.begin()) return;
+    outgoing.once('close', () => connection.answered());
+    if (refuse(incoming, outgoing)) return void known.delete(incoming.socket);
+    exchange(application, incoming, outgoing, connection).catch((error: unknown) => {
+      rareLog.error('an HTTP response has failed', { why: messageOf(error) });
+      connection.close(null);
+    });
+  });
+  // Node would drop the headers after its limit, and with them perhaps the one that announces a body.
+  parser.maxHeadersCount = 0;
+  return parser.on('clientError', ({ code }: NodeJS.ErrnoException, socket) => {
+    const connection = known.get(socket);
+    const isMalformed = code?.startsWith('HPE_') === true;
+    const status = code === 'HPE_HEADER_OVERFLOW' ? '431 Request Header Fields Too Large' : '400 Bad Request';
+    if (isMalformed && socket.writable && connection?.isAnswering === false) {
+      socket.write(`HTTP/1.1 ${status}\r\nconnection: close\r\ncontent-length: 0\r\n\r\n`);
+    }
+    connection?.close(isMalformed ? 'malformed' : null);
+    socket.destroy();
+  });
+}
+
+/** Performs the handshake with the certificate that the files have now. */
+function secure(
+  tls: ReloadingContext,
+  socket: Socket,
+  connection: Connection,
+  serve: (stream: Socket) => void,
+  log: Log,
+): void {
+  const failed = (why: string): void => {
+    log.info('the TLS handshake of an HTTP client has failed', { address: connection.address, why });
+    connection.close('tls');
+  };
+  // With `millrace.secure`, a new node has no certificate until it has reached its cluster.
+  const context = tls.current();
+  if (typeof context === 'string') return failed(context);
+  context.accept(socket, {
+    secured(stream, peerSubject) {
+      connection.peerSubject = peerSubject;
+      serve(stream);
+    },
+    failed,
+  });
+}

@@ -1,0 +1,46 @@
+import { deepEqual, equal, match } from 'node:assert/strict';
+import { test } from 'node:test';
+import { exposesPasswords, httpUrlOf } from '../../src/config/http_config.ts';
+import { resolveFile, resolveNode } from './sources.ts';
+
+const SSL =
+  'listeners=SSL://127.0.0.1:1\ninter.broker.listener.name=SSL\nssl.keystore.location=/a\nssl.truststore.location=/b';
+
+test('the listener is on loopback by default, and only one that was set is required', () => {
+  const { listener, isRequired, isSecured } = resolveNode('').http;
+  deepEqual([listener, isRequired, isSecured], [{ host: '127.0.0.1', port: 9404 }, false, false]);
+  equal(resolveNode('millrace.http.listener=127.0.0.1:9404').http.isRequired, true);
+  equal(resolveNode('millrace.http.listener=').http.listener, null);
+  equal(httpUrlOf(resolveNode('millrace.http.listener=:0').http, 7), 'http://localhost:7');
+  equal(
+    httpUrlOf(resolveNode(`${SSL}\nmillrace.http.listener=[::1]:0\nmillrace.http.tls.enable=true`).http, 7),
+    'https://[::1]:7',
+  );
+  for (const text of ['9404', 'http://a:1', 'a:70000']) {
+    match(resolveFile(`millrace.http.listener=${text}`).errors.join(), /must be host:port/);
+  }
+});
+
+test('a listener for clients keeps the default port of HTTP', () => {
+  const { node, warnings } = resolveFile('listeners=PLAINTEXT://:9404');
+  equal(node!.http.listener, null);
+  match(warnings.join(), /has the port of the listener PLAINTEXT, so the node serves no metrics/);
+  match(resolveFile('listeners=PLAINTEXT://:5\nmillrace.http.listener=a:5').errors.join(), /choose another port/);
+});
+
+test('TLS needs a key store, and only the own key of HTTP makes it demand certificates', () => {
+  const https = 'millrace.http.tls.enable=true';
+  match(resolveFile(https).errors.join(), /TLS needs a certificate \(listener HTTP\)/);
+  const authOf = (file: string) => resolveNode(`${https}\n${file}`).http.tls!.clientAuth;
+  equal(authOf(`${SSL}\nssl.client.auth=required`), 'requested');
+  equal(authOf(`${SSL}\nlistener.name.http.ssl.client.auth=required`), 'required');
+  equal(authOf('ssl.keystore.location=/a\nssl.client.auth=required'), 'none');
+  deepEqual(resolveFile(`${https}\nlistener.name.http.ssl.keystore.location=/a`).warnings, []);
+});
+
+test('client certificates are authentication, and TLS alone is none', () => {
+  equal(resolveNode(SSL).http.isSecured, false);
+  const secured = `${SSL}\nssl.client.auth=requested`;
+  equal(exposesPasswords(resolveNode(secured).http), false);
+  equal(exposesPasswords(resolveNode(`${secured}\nmillrace.http.listener=0.0.0.0:2`).http), true);
+});

@@ -1,0 +1,153 @@
+import { deepEqual, doesNotMatch, equal, match } from 'node:assert/strict';
+import crypto from 'node:crypto';
+import { Agent } from 'node:http';
+import { test } from 'node:test';
+import { STANDARD_AUTHORIZER } from '../../../src/config/authorizer_config.ts';
+import { Access } from '../../../src/http/access/access.ts';
+import { FAILURES_OF_ADDRESS } from '../../../src/http/access/guesses.ts';
+import type { Caller } from '../../../src/http/transport/exchange.ts';
+import { MetadataImage } from '../../../src/metadata/metadata_image.ts';
+import { privatePartitions } from '../../../src/metadata/partition_store.ts';
+import { createDigests } from '../../../src/platform/digests.ts';
+import type { RegisterBrokerRecord } from '../../../src/protocol/schema/metadata/register_broker_record.ts';
+import { scramKeys } from '../../../src/security/scram_credential.ts';
+import { resolveNode } from '../../config/sources.ts';
+import { simKernels } from '../../simulation/ports/sim_kernels.ts';
+import { get } from '../http_client.ts';
+import { ManualClock } from '../manual_clock.ts';
+import { smallServer } from '../small_server.ts';
+
+const sasl = (mechanism: string, module: string): string =>
+  [
+    'listeners=PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0',
+    `sasl.enabled.mechanisms=${mechanism}`,
+    `listener.name.sasl_plaintext.${mechanism.toLowerCase()}.sasl.jaas.config=org.apache.kafka.common.security.${module};`,
+  ].join('\n');
+const PLAIN = sasl('PLAIN', 'plain.PlainLoginModule required user_alice="a:ä" user_root="root"');
+const ALICE = { auth: 'alice:a:ä' };
+
+function imageWithBroker(securityProtocol = 0): MetadataImage {
+  const image = new MetadataImage(simKernels, privatePartitions(1).store);
+  const endPoints = [{ name: 'A', host: 'a', port: 1, securityProtocol }];
+  image.cluster.registerBroker({ brokerId: 7, endPoints } as unknown as RegisterBrokerRecord);
+  return image;
+}
+
+test('without logins, private routes are for programs of this machine that ask for themselves', async () => {
+  const statusOf = async (file: string, address: string, headers: Caller['headers']): Promise<number> => {
+    const host = { config: resolveNode(file), clock: new ManualClock(), kernels: simKernels, log: console, node: null };
+    const caller = { connection: { address, peerSubject: null }, headers } as Caller;
+    equal(await new Access(host).toNames(caller), null);
+    return (await new Access(host).toPrivate(caller))?.status ?? 200;
+  };
+  for (const host of ['localhost:9404', 'LOCALHOST', '127.0.0.1:1', '[::1]:9404', 'a.localhost']) {
+    equal(await statusOf('', '::1', { host }), 200, host);
+  }
+  const refused: readonly (readonly [string, Caller['headers']])[] = [
+    ['192.0.2.1', { host: 'localhost' }],
+    ['127.0.0.1', { host: 'page.example:9404' }],
+    ['127.0.0.1', { host: 'localhost.page.example' }],
+    ['127.0.0.1', { host: '127.0.0.1.page.example' }],
+    ['127.0.0.1', { host: 'localhost', 'x-forwarded-for': '192.0.2.1' }],
+  ];
+  for (const [address, headers] of refused) {
+    equal(await statusOf('', address, headers), 403, JSON.stringify(headers));
+    equal(await statusOf('millrace.http.remote.enable=true', address, headers), 200);
+  }
+});
+
+test('with logins, names and private routes need one, on loopback too', async (t) => {
+  const { url, lines } = await smallServer(t, `${PLAIN}\nmillrace.http.remote.enable=true`, {
+    image: imageWithBroker(),
+  });
+  equal((await get(`${url}/livez`, { auth: 'alice:wrong' })).status, 200);
+  const anonymous = await get(`${url}/metrics`);
+  match(anonymous.body, /^# Metrics that name topics.*public\.names\.enable.*millrace_http_connections/s);
+  doesNotMatch(anonymous.body, /orders/);
+  match((await get(`${url}/events`)).headers['www-authenticate']!, /^Basic /);
+  match((await get(`${url}/metrics`, ALICE)).body, /orders/);
+  equal((await get(`${url}/events`, ALICE)).body, 'private');
+  for (const auth of ['alice:wrong', 'nobody:x', 'alice:', 'alice:a:ä\0x', 'root\0alice:a:ä']) {
+    const { status, body } = await get(`${url}/metrics`, { auth });
+    deepEqual([status, body], [401, 'the login has failed\n']);
+  }
+  equal((await get(`${url}/events`, { headers: { authorization: 'Negotiate secret' } })).status, 401);
+  match(lines[0]!, /audit=login-failed user=alice address=127.0.0.1 listener=HTTP .*"the password is wrong"/);
+  doesNotMatch(lines.join(''), /secret|a:ä/);
+});
+
+test('a setting shows the names without a login, and opens nothing else', async (t) => {
+  const { url } = await smallServer(t, `${PLAIN}\nmillrace.http.public.names.enable=true`);
+  match((await get(`${url}/metrics`)).body, /orders/);
+  equal((await get(`${url}/events`)).status, 401);
+});
+
+test('a node without logins needs one if a broker of its cluster has them', async (t) => {
+  const statusWith = async (image: MetadataImage) =>
+    (await get(`${(await smallServer(t, '', { image })).url}/events`)).status;
+  const image = imageWithBroker(1);
+  equal(await statusWith(image), 200);
+  image.configs.set(4, '7', 'listener.name.a.ssl.client.auth', 'required');
+  equal(await statusWith(image), 401);
+  equal(await statusWith(imageWithBroker(3)), 401);
+});
+
+test('until the ACLs are loaded, only super users get in, and others get the metrics without names', async (t) => {
+  const file = `${PLAIN}\nauthorizer.class.name=${STANDARD_AUTHORIZER}\nallow.everyone.if.no.acl.found=true`;
+  const { url } = await smallServer(t, `${file}\nsuper.users=User:root;User:ANONYMOUS`);
+  equal((await get(`${url}/events`, { auth: 'root:root' })).status, 200);
+  equal((await get(`${url}/events`)).status, 401);
+  equal((await get(`${url}/events`, ALICE)).status, 503);
+  const { status, body } = await get(`${url}/metrics`, ALICE);
+  deepEqual([status, body.includes('orders')], [200, false]);
+});
+
+test('after some wrong passwords even the right one must wait, except on a connection that has used it', async (t) => {
+  const { url, clock } = await smallServer(t, PLAIN, { image: imageWithBroker() });
+  const agent = new Agent({ keepAlive: true, maxSockets: 1 });
+  t.after(() => agent.destroy());
+  const statusOf = async (options: object): Promise<number> => (await get(`${url}/events`, options)).status;
+  equal(await statusOf({ ...ALICE, agent }), 200);
+  const tries = Array.from({ length: FAILURES_OF_ADDRESS.most + 5 }, (_, at) => statusOf({ auth: `alice:${at}` }));
+  equal((await Promise.all(tries)).filter((status) => status === 401).length, FAILURES_OF_ADDRESS.most);
+  const { status, headers } = await get(`${url}/events`, ALICE);
+  deepEqual([status, headers['retry-after']], [429, '2']);
+  equal(await statusOf({ ...ALICE, agent }), 200);
+  // Behind a proxy, others share that connection.
+  equal(await statusOf({ auth: 'alice:guess', agent }), 429);
+  equal(await statusOf({ ...ALICE, agent }), 429);
+  clock.pass(2000);
+  equal(await statusOf(ALICE), 200);
+});
+
+test('a SCRAM password is salted once, and ends with its credential', async (t) => {
+  const image = imageWithBroker();
+  const digests = createDigests();
+  const store = (password: string): void => {
+    const salt = new Uint8Array(24);
+    const salted = digests.pbkdf2('sha512', simKernels.encodeText(password), salt, 4096);
+    image.scram.set({ name: 'bob', mechanism: 2, salt, iterations: 4096, ...scramKeys(digests, 'sha512', salted) });
+  };
+  store('first');
+  const { url } = await smallServer(t, sasl('SCRAM-SHA-512', 'scram.ScramLoginModule required'), { image });
+  const other = await smallServer(t, PLAIN, { image });
+  const statusOf = async (auth: string, at = url): Promise<number> => (await get(`${at}/events`, { auth })).status;
+  const salting = t.mock.method(crypto, 'pbkdf2Sync');
+  deepEqual([await statusOf('bob:first'), await statusOf('bob:first'), salting.mock.callCount()], [200, 200, 1]);
+  deepEqual([await statusOf('bob:wrong'), await statusOf('nobody:first'), salting.mock.callCount()], [401, 401, 3]);
+  equal(await statusOf('bob:first', other.url), 401, 'its listeners do not offer SCRAM');
+  store('second');
+  deepEqual([await statusOf('bob:first'), await statusOf('bob:second')], [401, 200]);
+});
+
+test('a bearer token is a login until it expires', async (t) => {
+  const file = `${sasl('OAUTHBEARER', 'oauthbearer.OAuthBearerLoginModule required')}\nmillrace.sasl.oauthbearer.unsigned.enable=true`;
+  const { url, clock } = await smallServer(t, file, { image: imageWithBroker() });
+  const parts = [{ alg: 'none' }, { sub: 'alice', exp: clock.wallMs() / 1000 + 60 }];
+  const token = `${parts.map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.')}.`;
+  const statusOf = async (text: string) =>
+    (await get(`${url}/events`, { headers: { authorization: `Bearer ${text}` } })).status;
+  deepEqual([await statusOf(token), await statusOf('nonsense')], [200, 401]);
+  clock.pass(3_600_000);
+  equal(await statusOf(token), 401);
+});

@@ -1,0 +1,15 @@
+import { equal } from 'node:assert/strict';
+import { test } from 'node:test';
+import { FAILURES_OF_STRANGERS, Guesses } from '../../../src/http/access/guesses.ts';
+
+test('failures from many addresses hold up strangers, but no address from which somebody has logged in', () => {
+  const guesses = new Guesses();
+  guesses.succeeded('scraper');
+  for (let at = 0; at < FAILURES_OF_STRANGERS.most; at++) {
+    equal(guesses.waitMs(`stranger ${at}`, 0), 0);
+    guesses.failed(`stranger ${at}`, 0);
+  }
+  equal(guesses.waitMs('another', 0), 200);
+  equal(guesses.waitMs('scraper', 0), 0);
+  equal(guesses.waitMs('another', 200), 0);
+});

@@ -1,0 +1,148 @@
+import { deepEqual, doesNotMatch, equal, match, ok, rejects } from 'node:assert/strict';
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { test } from 'node:test';
+import type { HttpPart } from '../../src/http/http_part.ts';
+import { SCRAPES_MAX } from '../../src/http/scrapes.ts';
+import { FIRST_REQUEST_MS_MAX, PIPELINED_MAX, RESPONSE_MS_MAX } from '../../src/http/transport/connections.ts';
+import { HEADER_BYTES_MAX } from '../../src/http/transport/listener.ts';
+import { createAuthority, issueCertificate } from '../../src/platform/tls/certificates.ts';
+import { fileWith } from '../platform/tls/fixtures.ts';
+import { connectTo, get, restOf } from './http_client.ts';
+import { NAMED, smallServer } from './small_server.ts';
+
+const request = (path: string, more = ''): string => `GET ${path} HTTP/1.1\r\nHost: localhost\r\n${more}\r\n`;
+
+test('the server answers GET and HEAD, names its paths, and counts its responses', async (t) => {
+  const { url } = await smallServer(t);
+  const alive = await get(`${url}/livez`);
+  deepEqual([alive.status, alive.body, alive.headers['x-content-type-options']], [200, 'alive', 'nosniff']);
+  const head = await get(`${url}/metrics`, { method: 'HEAD' });
+  deepEqual([head.status, head.body], [200, '']);
+  match(head.headers['content-type']!, /^text\/plain; version=0\.0\.4/);
+  const lost = await get(`${url}/%zz/<b>`);
+  deepEqual([lost.status, lost.body], [404, 'this node serves /metrics, /livez, /events\n']);
+  const { body } = await get(`${url}/metrics`);
+  match(body, /^named\{topic="orders"\} 1$/m);
+  match(body, /^millrace_http_responses_total\{path="other",code="404"\} 1$/m);
+});
+
+test('a malformed request, or one with a body, gets one response, and nothing behind it is served', async (t) => {
+  const { url } = await smallServer(t);
+  const padding = Array.from({ length: 2500 }, (_, at) => `h${at}: 1\r\n`).join('');
+  const hidden = request('/livez');
+  const cases: readonly (readonly [string, RegExp])[] = [
+    [request('/events', `Content-Length: ${hidden.length}\r\n`) + hidden, /^HTTP\/1.1 400/],
+    [request('/events', `${padding}Content-Length: 1\r\n`) + 'x', /^HTTP\/1.1 400/],
+    [`${request('/events', 'Transfer-Encoding: chunked\r\n')}0\r\n\r\n`, /^HTTP\/1.1 400/],
+    [`${request('/events', 'Content-Length: 4\r\nTransfer-Encoding: chunked\r\n')}0\r\n\r\n`, /^HTTP\/1.1 400/],
+    [request('/events', 'Transfer-Encoding : chunked\r\n'), /^HTTP\/1.1 400/],
+    [request('/events', `Cookie: ${'x'.repeat(HEADER_BYTES_MAX)}\r\n`), /^HTTP\/1.1 431/],
+    [request('http://localhost/events'), /^HTTP\/1.1 400/],
+    [request('/events').replace('GET', 'DELETE'), /^HTTP\/1.1 405.*allow: GET, HEAD/s],
+    ['CONNECT localhost:1 HTTP/1.1\r\n\r\n', /^$/],
+    ['\x16\x03\x01\x02\x00', /^HTTP\/1.1 400/],
+  ];
+  for (const [bytes, expected] of cases) {
+    const socket = await connectTo(url);
+    socket.write(bytes + hidden, 'latin1');
+    const received = await restOf(socket);
+    match(received, expected);
+    doesNotMatch(received, /\nalive|private|.HTTP\/1/s);
+  }
+  doesNotMatch((await get(`${url}/metrics`)).body, /path="\/(?:livez|events)"/);
+});
+
+test('a client may send some requests ahead, but not many', async (t) => {
+  const { url } = await smallServer(t);
+  const [modest, greedy] = [await connectTo(url), await connectTo(url)];
+  modest.write(request('/livez').repeat(PIPELINED_MAX - 1) + request('/livez', 'Connection: close\r\n'));
+  equal((await restOf(modest)).match(/\nalive/g)?.length, PIPELINED_MAX);
+  greedy.write(request('/livez').repeat(PIPELINED_MAX + 1));
+  await restOf(greedy);
+  match((await get(`${url}/metrics`)).body, /dropped_connections_total\{reason="pipelined"\} 1/);
+});
+
+test('a client that does not finish its request is disconnected', async (t) => {
+  const { url, clock } = await smallServer(t);
+  const socket = await connectTo(url);
+  socket.write('GET /livez HTTP/1.1\r\n');
+  // Connections are accepted in their order.
+  await get(`${url}/livez`);
+  clock.pass(FIRST_REQUEST_MS_MAX);
+  equal(await restOf(socket), '');
+});
+
+test('clients that do not read hold a bounded number of scrapes, for a bounded time', async (t) => {
+  const name = 'x'.repeat(100_000);
+  let running = 0;
+  let changed = (): void => {};
+  const endless: HttpPart = {
+    *collect(exposition) {
+      running++;
+      try {
+        for (exposition.begin(NAMED); ; yield) exposition.sample(1, name);
+      } finally {
+        running--;
+        changed();
+      }
+    },
+  };
+  const downTo = (count: number): Promise<void> =>
+    new Promise((resolve) => (changed = () => void (running === count && resolve()))());
+  const { url, clock } = await smallServer(t, '', { parts: [endless] });
+  for (let count = 0; count <= SCRAPES_MAX; count++) {
+    const socket = await connectTo(url);
+    t.after(() => socket.destroy());
+    socket.write(request('/metrics'));
+    await once(socket, 'readable');
+  }
+  await downTo(SCRAPES_MAX);
+  equal((await get(`${url}/livez`)).status, 200);
+  clock.pass(RESPONSE_MS_MAX);
+  await downTo(0);
+});
+
+test('a part that fails loses only its own metrics, and a route only its request', async (t) => {
+  const fail = (): never => {
+    throw new Error('broken');
+  };
+  const parts: HttpPart[] = [{ collect: fail, routes: [{ path: '/fail', access: 'health', respond: fail }] }];
+  const { url, lines } = await smallServer(t, '', { parts });
+  await get(`${url}/metrics`);
+  match((await get(`${url}/metrics`)).body, /^named\{.*^millrace_http_collect_failures_total 2$/ms);
+  equal((await get(`${url}/fail`)).status, 500);
+  deepEqual(
+    lines.map((line) => line.replace(/^.*? http: /, '')),
+    ['some metrics are missing from a scrape why=broken\n', 'an HTTP request has failed path=/fail why=broken\n'],
+  );
+});
+
+test('TLS follows its key store, and takes a client certificate as a login without demanding one', async (t) => {
+  const authorityOf = (name: string) => createAuthority({ subject: `CN=${name}`, validDays: 90 });
+  const [first, second] = [await authorityOf('first'), await authorityOf('second')];
+  const issue = async (authority: typeof first, name: string): Promise<string> =>
+    Object.values(
+      await issueCertificate(authority, { subject: `CN=${name}`, hosts: ['127.0.0.1'], validDays: 90 }),
+    ).join('\n');
+  const store = fileWith(t, await issue(first, 'node'));
+  const file = [
+    'listeners=SSL://127.0.0.1:0\ninter.broker.listener.name=SSL\nssl.client.auth=required',
+    `ssl.keystore.type=PEM\nssl.keystore.location=${store}`,
+    `ssl.truststore.type=PEM\nssl.truststore.location=${fileWith(t, first.certificate)}`,
+    'millrace.http.tls.enable=true',
+  ];
+  const { url } = await smallServer(t, file.join('\n'));
+  const ca = first.certificate;
+  equal((await get(`${url}/livez`, { ca })).status, 200);
+  equal((await get(`${url}/events`, { ca })).status, 401);
+  const [known, strange] = [await issue(first, 'alice'), await issue(second, 'alice')];
+  equal((await get(`${url}/events`, { ca, key: known, cert: known })).status, 200);
+  await rejects(get(`${url}/events`, { ca, key: strange, cert: strange }));
+  await rejects(get(`${url.replace('https', 'http')}/livez`));
+
+  writeFileSync(store, 'half written');
+  equal((await get(`${url}/livez`, { ca })).status, 200);
+  writeFileSync(store, await issue(second, 'node'));
+  ok((await get(`${url}/metrics`, { ca: second.certificate })).body.includes('{reason="tls"}'));
+});

@@ -1,0 +1,39 @@
+import type { TestContext } from 'node:test';
+import { httpUrlOf } from '../../src/config/http_config.ts';
+import type { HttpPart } from '../../src/http/http_part.ts';
+import type { ObservedNode } from '../../src/http/observed_node.ts';
+import { startServer } from '../../src/http/server.ts';
+import type { MetadataImage } from '../../src/metadata/metadata_image.ts';
+import { gauge, TOPIC } from '../../src/metrics/metric.ts';
+import { createLog } from '../../src/platform/log.ts';
+import { resolveNode } from '../config/sources.ts';
+import { simKernels } from '../simulation/ports/sim_kernels.ts';
+import { ManualClock } from './manual_clock.ts';
+
+export const NAMED = gauge('named', 'Names a topic.', TOPIC);
+
+const PART: HttpPart = {
+  routes: [
+    { path: '/livez', access: 'health', respond: (context) => context.text('alive') },
+    { path: '/events', access: 'private', respond: (context) => context.text('private') },
+  ],
+  collect(exposition) {
+    if (exposition.begin(NAMED)) exposition.sample(1, 'orders');
+  },
+};
+
+/** Starts the HTTP server without a node, in this thread. */
+export async function smallServer(t: TestContext, file = '', more: { parts?: HttpPart[]; image?: MetadataImage } = {}) {
+  const config = resolveNode(`millrace.http.listener=127.0.0.1:0\n${file}`);
+  const clock = new ManualClock();
+  const lines: string[] = [];
+  const log = createLog({ format: 'human', thread: 'http', colour: false, write: (line) => lines.push(line) });
+  const { image, parts = [] } = more;
+  const node = image === undefined ? null : ({ image: () => image } as ObservedNode);
+  const server = await startServer({ config, clock, kernels: simKernels, log, node }, [...parts, PART]);
+  t.after(() => {
+    server.close();
+    clock.pass(1_000_000);
+  });
+  return { url: httpUrlOf(config.http, server.port), clock, lines };
+}

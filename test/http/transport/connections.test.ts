@@ -1,0 +1,40 @@
+import { deepEqual, equal } from 'node:assert/strict';
+import { test } from 'node:test';
+import { Connections, CONNECTIONS_MAX, IDLE_MS_MAX, RESPONSE_MS_MAX } from '../../../src/http/transport/connections.ts';
+import { ManualClock } from '../manual_clock.ts';
+
+function setUp() {
+  const clock = new ManualClock();
+  const connections = new Connections(clock);
+  const closed: string[] = [];
+  const add = (address: string, name = address) =>
+    connections.add({ destroy: () => closed.push(name) as never, once() {} }, address);
+  return { clock, connections, closed, add };
+}
+
+test('a new connection takes the place of the oldest idle one of the address that has most', () => {
+  const { connections, closed, add } = setUp();
+  add('scraper');
+  add('crowd', 'busy').begin();
+  for (let at = 2; at < CONNECTIONS_MAX; at++) add('crowd', `idle ${at}`);
+  deepEqual(closed, []);
+  add('probe');
+  deepEqual(closed, ['idle 2']);
+  equal(connections.size, CONNECTIONS_MAX);
+});
+
+test('an idle connection outlasts the interval of a scraper, and its end is no fault', () => {
+  const { clock, connections, closed, add } = setUp();
+  const [idle, slow] = [add('idle'), add('slow')];
+  idle.begin();
+  idle.answered();
+  slow.begin();
+  clock.pass(RESPONSE_MS_MAX - 1);
+  // A further request does not give the first one more time.
+  slow.begin();
+  clock.pass(1);
+  deepEqual(closed, ['slow']);
+  clock.pass(IDLE_MS_MAX - RESPONSE_MS_MAX);
+  deepEqual(closed, ['slow', 'idle']);
+  deepEqual([...connections.drops], [['slow', 1]]);
+});
