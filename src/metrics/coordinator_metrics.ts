@@ -1,4 +1,4 @@
-import { counter, gauge, PARTITION, TOPIC, type Label } from './metric.ts';
+import { counter, gauge, PARTITION, TOPIC, untyped, type Label } from './metric.ts';
 
 const GROUP: Label = { name: 'consumergroup', bound: 'the groups that the node coordinates', isPrivate: true };
 const GROUP_STATE: Label = { name: 'state', bound: 'Empty, PreparingRebalance, CompletingRebalance and Stable' };
@@ -13,7 +13,7 @@ export const LAG_METRICS = {
     TOPIC,
     PARTITION,
   ),
-  offsetSum: gauge(
+  offsetSum: untyped(
     'kafka_consumergroup_current_offset_sum',
     'The sum of the committed offsets in the topic.',
     GROUP,
@@ -26,7 +26,7 @@ export const LAG_METRICS = {
     TOPIC,
     PARTITION,
   ),
-  lagSum: gauge(
+  lagSum: untyped(
     'kafka_consumergroup_lag_sum',
     'The sum of the lags in the topic. Left out unless all of them are known.',
     GROUP,

@@ -29,7 +29,7 @@ const declaring =
 export const counter = declaring('counter');
 export const gauge = declaring('gauge');
 export const histogram = declaring('histogram');
-/** For a well-known gauge with the suffix `_count` or the label `quantile`, which Prometheus reserves for other types. */
+/** For a well-known gauge with `_count`, `_sum` or the label `quantile`, which Prometheus reserves for other types. */
 export const untyped = declaring('untyped');
 
 export const TOPIC: Label = { name: 'topic', bound: 'the topics of the cluster', isPrivate: true };
