@@ -24,7 +24,7 @@ export const traffic = {
   fetchesFailed: 7,
 } as const;
 
-export const trafficCounts = Object.keys(traffic).length;
+const trafficCounts = Object.keys(traffic).length;
 const idBytes = 16;
 const entryBytes = idBytes + trafficCounts * 8;
 const headerBytes = 128;
