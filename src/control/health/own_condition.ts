@@ -148,10 +148,10 @@ export class OwnCondition {
     return yes('ready');
   }
 
-  /** Leaves out what may take for ever: replicas without a leader, those that are offline, and those that a move adds. */
+  /** Leaves out what may take for ever: replicas that have no leader, are offline or on a full disk, or that a move adds. */
   #countBehind(): number {
     const { memory, localReplicas } = this.#foundation;
-    const { columns, table } = memory.ofControl;
+    const { columns, table, logDirectories } = memory.ofControl;
     const { nodeId } = this.#config;
     const broker = this.#broker;
     if (broker === null) return 0;
@@ -161,8 +161,9 @@ export class OwnCondition {
       if (!columns.read(slot, state) || state.leader < 0 || state.isr.includes(nodeId)) continue;
       const directory = state.directories[state.replicas.indexOf(nodeId)];
       if (directory === undefined || !hasOnlineDirectory(broker, directory)) continue;
-      const isOffline = table.placement(slot, row) && row.state === replicaState.offline;
-      if (!isOffline && !state.addingReplicas.includes(nodeId)) behind++;
+      if (!table.placement(slot, row) || row.state === replicaState.offline) continue;
+      const hasSpace = row.logDirectory < 0 || logDirectories.state(row.logDirectory) === logDirectoryState.online;
+      if (hasSpace && !state.addingReplicas.includes(nodeId)) behind++;
     }
     return behind;
   }

@@ -53,6 +53,7 @@ test('no restart is allowed from the moment of a fault, while the metadata still
   const faults = {
     'a blocked shard': () => victim.node.process!.threads.find(({ number }) => number === 1)!.stall(5000),
     'a power cut': () => victim.node.cutPower(),
+    'an isolated node': () => scenario.internet.partition([asked.node.host], [controller.node.host]),
     'a lost controller': () => controller.node.kill(),
   };
   for (const [name, strike] of Object.entries(faults)) {
@@ -61,6 +62,7 @@ test('no restart is allowed from the moment of a fault, while the metadata still
     assert.equal(scenario.partition().isr.length, 3);
     assert.equal(asked.roll().isOk, false, name);
     assert.ok(asked.isReady, name);
+    scenario.internet.heal();
     for (const { node } of all) if (node.state === 'down') node.start();
     whole();
   }
