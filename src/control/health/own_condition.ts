@@ -138,14 +138,14 @@ export class OwnCondition {
   }
 
   #readiness(): Verdict {
-    if (this.#isFenced) return no('the active controller has fenced this broker');
     if (!this.#hasCaughtUp) {
-      if (!isCaughtUp(this.#foundation.metadata.member)) return no('catching up with the metadata');
+      // The response that unfences a broker can come before the record.
+      if (this.#isFenced || !isCaughtUp(this.#foundation.metadata.member)) return no('catching up with the metadata');
       const behind = this.#countBehind();
       if (behind > 0) return no(`catching up: ${counted(behind, 'replica')} not in sync yet`);
       this.#hasCaughtUp = true;
     }
-    return yes('ready');
+    return this.#isFenced ? no('the active controller has fenced this broker') : yes('ready');
   }
 
   /** Leaves out what may take for ever: replicas that have no leader, are offline or on a full disk, or that a move adds. */
