@@ -16,21 +16,33 @@ function observed(options: ScenarioOptions = {}) {
 }
 
 test('O2, O3: a restarted node is ready only when it is in sync, the others stay ready, and events say why', () => {
-  const { scenario, all, whole } = observed();
+  const { scenario, all, whole } = observed({ hasOwnController: true });
   using _ = scenario;
   const first = all[scenario.partition().leader - 1]!;
   const others = all.filter((one) => one !== first);
   const { nodeId } = first.node.config;
   const until = (what: string, holds: () => boolean): void =>
-    scenario.until(what, () => (assert.ok(others.every(({ isReady }) => isReady)), holds()));
+    scenario.until(what, () => {
+      assert.ok(others.every(({ isReady }) => isReady));
+      return holds();
+    });
   first.node.stop();
   until('it is not ready', () => !first.isReady);
   assert.equal(first.view.ready().reason, 'stopping');
   assert.equal(others[0]!.roll().isOk, false);
   until('it has stopped', () => first.node.state === 'down');
   scenario.served();
+  const peers = scenario.brokers.filter((node) => node !== first.node).map(({ host }) => host);
+  scenario.internet.partition([first.node.host], peers);
   first.node.start();
-  until('it is ready', () => (assert.ok(first.view?.live().isOk), first.node.state === 'up' && first.isReady));
+  until('it runs', () => first.node.state === 'up');
+  scenario.world.runFor(1500);
+  assert.deepEqual(
+    [first.view.report.started.isOk, first.view.ready().reason],
+    [true, 'catching up: 1 replica not in sync yet'],
+  );
+  scenario.internet.heal();
+  until('it is ready', () => first.isReady);
   assert.ok(scenario.partition().isr.includes(nodeId));
   whole();
   const causes = others[0]!.events().map(({ kind, cause }) => `${kind}: ${cause}`);
