@@ -18,7 +18,8 @@ import { apiTable } from './table.ts';
  * ApiVersions (18), versions 0 to 5: KIP-35, KIP-511 (unknown versions are answered in version 0), KIP-584 features, KIP-1242
  * (the client can name the cluster and the node that it expects).
  *
- * Runs on the receiving shard. Never waits. Lists only the APIs that the client's listener serves.
+ * Runs on the receiving shard. Never waits. Lists only the APIs that the client's listener serves, and those for client
+ * metrics only while the node wants such metrics.
  *
  *     served by  this shard alone
  *     bound      the frame
@@ -33,9 +34,14 @@ export const apiVersionsHandler: ApiHandler = {
       request.apiVersion < 3 || (SOFTWARE.test(body.clientSoftwareName) && SOFTWARE.test(body.clientSoftwareVersion));
     const errorCode = isNamed ? checkDestination(body, host.node, onController) : ErrorCode.INVALID_REQUEST;
     const isAccepted = errorCode === ErrorCode.NONE;
+    const { clientSoftwareName: name, clientSoftwareVersion: version } = body;
+    if (isAccepted && name.length + version.length <= SOFTWARE_CHARACTERS_MAX) {
+      request.origin.software = { name, version };
+    }
+    const offersTelemetry = !onController && host.telemetry.isOffered;
     codecOf(apiVersionsResponse).encode(host.beginResponse(request), request.apiVersion, {
       errorCode,
-      apiKeys: isAccepted ? served(onController, body.clientSoftwareName === OWN_SOFTWARE) : [],
+      apiKeys: isAccepted ? served(onController, name === OWN_SOFTWARE, offersTelemetry) : [],
       ...(isAccepted ? featuresOf(host, request.apiVersion) : {}),
     });
     host.complete(request);
@@ -105,17 +111,24 @@ function featuresOf({ image, node }: ApiHost, apiVersion: number): Features {
 function served(
   onController: boolean,
   isOwnNode: boolean,
+  offersTelemetry: boolean,
 ): { apiKey: number; minVersion: number; maxVersion: number }[] {
   // Clients have no use for Millrace's own requests. Other nodes must know whether this one understands them.
   const entries = [...apiTable.values()].filter((entry) =>
     onController ? entry.onControllers : entry.onClients && (isOwnNode || !isOwnApi(entry.key)),
   );
-  return entries.map(({ key, minVersion, maxVersion }) => ({
+  const listed = entries.filter(({ key }) => offersTelemetry || !TELEMETRY_APIS.has(key));
+  return listed.map(({ key, minVersion, maxVersion }) => ({
     apiKey: key,
     minVersion: key === ApiKey.Produce ? PRODUCE_VERSION_LISTED : minVersion,
     maxVersion,
   }));
 }
+
+const TELEMETRY_APIS: ReadonlySet<number> = new Set([ApiKey.GetTelemetrySubscriptions, ApiKey.PushTelemetry]);
+
+/** A connection remembers no longer name and version. */
+const SOFTWARE_CHARACTERS_MAX = 255;
 
 /** KIP-1022: clients of earlier versions cannot parse features whose minimum level is 0. */
 const SWITCHED_OFF_FROM = 4;

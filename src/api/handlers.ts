@@ -66,6 +66,8 @@ import { describeTransactionsHandler } from './65_describe_transactions.ts';
 import { listTransactionsHandler } from './66_list_transactions.ts';
 import { allocateProducerIdsHandler } from './67_allocate_producer_ids.ts';
 import { controllerRegistrationHandler } from './70_controller_registration.ts';
+import { getTelemetrySubscriptionsHandler } from './71_get_telemetry_subscriptions.ts';
+import { pushTelemetryHandler } from './72_push_telemetry.ts';
 import { assignReplicasToDirsHandler } from './73_assign_replicas_to_dirs.ts';
 import { listConfigResourcesHandler } from './74_list_config_resources.ts';
 import { DescribeTopicPartitionsHandler } from './75_describe_topic_partitions.ts';
@@ -156,6 +158,8 @@ export class ApiHandlers {
     [ApiKey.ListTransactions, listTransactionsHandler],
     [ApiKey.AllocateProducerIds, allocateProducerIdsHandler],
     [ApiKey.ControllerRegistration, controllerRegistrationHandler],
+    [ApiKey.GetTelemetrySubscriptions, getTelemetrySubscriptionsHandler],
+    [ApiKey.PushTelemetry, pushTelemetryHandler],
     [ApiKey.AssignReplicasToDirs, assignReplicasToDirsHandler],
     [ApiKey.ListConfigResources, listConfigResourcesHandler],
     [ApiKey.DescribeTopicPartitions, new DescribeTopicPartitionsHandler()],

@@ -29,6 +29,7 @@ import type { FetchSessions } from './fetch/fetch_sessions.ts';
 import type { MeteredCodecs } from './metered_codecs.ts';
 import type { ReplicationQuota } from './fetch/replication_quota.ts';
 import type { Request, ResponsePiece } from './request.ts';
+import type { ClientTelemetry } from './telemetry/client_telemetry.ts';
 
 /** The shard's clocks, metadata and logs, for its handlers. */
 export interface HostView {
@@ -50,6 +51,7 @@ export interface HostView {
   /** Limits what followers fetch from this node. */
   readonly leaderQuota: ReplicationQuota;
   readonly quotas: HandlerQuotas;
+  readonly telemetry: ClientTelemetry;
   readonly reader: LogReader;
   readonly abortedTransactions: AbortedTransactions;
   readonly codecs: MeteredCodecs;

@@ -21,8 +21,18 @@ export interface RequestOrigin {
   readonly login: ServerLogin | null;
   /** Whether the connection has TLS, so that the kernel cannot send records from their files. */
   readonly isEncrypted: boolean;
-  readonly socket?: Pick<Socket, 'tls'>;
+  readonly socket?: Pick<Socket, 'tls' | 'remotePort'>;
+  /** Set by the handler of ApiVersions. */
+  software?: ClientSoftware;
 }
+
+/** How a client names its library (KIP-511). Empty if it has not. */
+export interface ClientSoftware {
+  readonly name: string;
+  readonly version: string;
+}
+
+export const UNKNOWN_SOFTWARE: ClientSoftware = { name: '', version: '' };
 
 /** Returns bytes that only the two ends of the request's connection know. They are empty without TLS. */
 export function channelBindingOf({ origin }: Request): Uint8Array {

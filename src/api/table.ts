@@ -176,6 +176,8 @@ const entries: readonly ApiEntry[] = [
   entry('ListTransactions', 0, 2, 'coordinator', 'Describe TransactionalId'),
   entry('AllocateProducerIds', 0, 0, 'control', 'ClusterAction Cluster'),
   entry('ControllerRegistration', 0, 0, 'control', 'ClusterAction Cluster'),
+  entry('GetTelemetrySubscriptions', 0, 0, 'receiver', 'none'),
+  entry('PushTelemetry', 0, 0, 'receiver', 'none'),
   entry('AssignReplicasToDirs', 0, 0, 'control', 'ClusterAction Cluster'),
   entry('ListConfigResources', 0, 1, 'receiver', 'DescribeConfigs Cluster'),
   entry('DescribeTopicPartitions', 0, 0, 'receiver', 'Describe Topic'),

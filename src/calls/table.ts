@@ -115,6 +115,7 @@ import {
   int32,
   message,
   string,
+  struct,
   type Fields,
   type Message,
 } from '../protocol/schema_language.ts';
@@ -212,6 +213,7 @@ export const Call = numbered({
         limitsListener: int32(),
         limitsEntry: int32(),
         moves: int32(),
+        software: struct({ name: string(), version: string() }),
         /** The SASL login of the client. The mechanism is empty if the listener has no SASL. */
         mechanism: string(),
         principal: string(),

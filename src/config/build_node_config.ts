@@ -15,6 +15,7 @@ import { parseAddressCaps } from './address_caps.ts';
 import { readAuthorizer } from './authorizer_config.ts';
 import { readDelegationTokens } from './delegation_token_config.ts';
 import { readHttpConfig } from './http_config.ts';
+import { readTelemetryConfig } from './telemetry_config.ts';
 import { readJoining } from './joining_keys.ts';
 import type { JaasFile } from './jaas.ts';
 import { NodeSasl } from './node_sasl.ts';
@@ -91,6 +92,7 @@ export function buildNodeConfig(
   const storage = readStorage(values, findings);
   const replication = readReplication(values, findings);
   const authorizer = readAuthorizer(values, findings);
+  const telemetry = readTelemetryConfig(values, findings);
   const http = readHttpConfig(values, set, findings);
   checkTopicDefaults(values, findings);
   checkOrder(values, findings);
@@ -127,6 +129,7 @@ export function buildNodeConfig(
     transactions: readTransactions(values, machine, shards),
     authorizer,
     http,
+    telemetry,
     delegationTokens: readDelegationTokens(values),
     written: [...values.all()]
       .filter(({ origin }) => origin.kind !== 'default')

@@ -254,6 +254,7 @@ export const EFFECTS: Readonly<Partial<Record<(typeof KAFKA_KEYS)[number][0], st
     'File with the trusted certificates. It is read again when it changes. Unset: the authorities that Node trusts.',
   'ssl.truststore.password': 'Password of the trust store.',
   'ssl.truststore.type': 'JKS, PKCS12 or PEM. The content of the file decides how it is read.',
+  'telemetry.max.bytes': 'Maximum size of the metrics that a client pushes at once, packed and unpacked, up to 8 MiB.',
   'transaction.abort.timed.out.transaction.cleanup.interval.ms':
     'Any value is met: each transaction is aborted as soon as its timeout has passed.',
   'transaction.max.timeout.ms': 'The longest timeout that a producer may choose for its transactions.',

@@ -1,9 +1,10 @@
 import { type BrokerRow, type ConfigKey, type ConfigType, type RareColumns, type TopicRow } from './config_key.ts';
 import { EFFECTS, TOPIC_EFFECTS } from './effects.ts';
 import { AUTHORIZER_EFFECTS, AUTHORIZER_KEYS } from './keys/authorizer.ts';
-import { CLIENT_METRICS_KEYS } from './keys/client_metrics.ts';
+import { CLIENT_METRICS_EFFECTS, CLIENT_METRICS_KEYS } from './keys/client_metrics.ts';
 import { GROUP_CONFIG_KEYS } from './keys/group_config.ts';
 import { MILLRACE_EFFECTS, MILLRACE_KEYS } from './keys/millrace.ts';
+import { TELEMETRY_EFFECTS, TELEMETRY_KEYS } from './keys/telemetry.ts';
 import { STORED_EFFECTS, STORED_KEYS } from './keys/replication.ts';
 import { TOPIC_KEYS } from './keys/topic.ts';
 import { KAFKA_KEYS } from './kafka_keys.ts';
@@ -13,7 +14,8 @@ type NodeRow =
   | KafkaRow
   | (typeof AUTHORIZER_KEYS)[number]
   | (typeof STORED_KEYS)[number]
-  | (typeof MILLRACE_KEYS)[number];
+  | (typeof MILLRACE_KEYS)[number]
+  | (typeof TELEMETRY_KEYS)[number];
 type AnyTopicRow = (typeof TOPIC_KEYS)[number];
 type NamesOfType<Row, T extends ConfigType> = Row extends readonly [infer Name extends string, T, ...unknown[]]
   ? Name
@@ -39,6 +41,7 @@ export const NODE_KEYS: readonly ConfigKey[] = [
   ...KAFKA_KEYS.map((row) => nodeKey(row, EFFECTS[row[0]] ?? null)),
   ...AUTHORIZER_KEYS.map((row) => nodeKey(row, AUTHORIZER_EFFECTS[row[0]])),
   ...MILLRACE_KEYS.map((row) => nodeKey(row, MILLRACE_EFFECTS[row[0]])),
+  ...TELEMETRY_KEYS.map((row) => nodeKey(row, TELEMETRY_EFFECTS[row[0]])),
 ].sort(byName);
 
 /** Every topic config, sorted by name. The synonyms are the broker keys that supply its default. */
@@ -50,9 +53,9 @@ export const TOPIC_CONFIGS: readonly ConfigKey[] = TOPIC_KEYS.map((row) =>
 export const GROUP_CONFIGS: readonly ConfigKey[] = GROUP_CONFIG_KEYS.map((row) => topicKey(row, null)).sort(byName);
 
 /** Every config of client metrics subscriptions (KIP-714), sorted by name. */
-export const CLIENT_METRICS_CONFIGS: readonly ConfigKey[] = CLIENT_METRICS_KEYS.map((row) => topicKey(row, null)).sort(
-  byName,
-);
+export const CLIENT_METRICS_CONFIGS: readonly ConfigKey[] = CLIENT_METRICS_KEYS.map((row) =>
+  topicKey(row, CLIENT_METRICS_EFFECTS[row[0]]),
+).sort(byName);
 
 const dynamicKeysByName = new Map(STORED_KEYS.map((row) => [row[0] as string, nodeKey(row, STORED_EFFECTS[row[0]])]));
 const nodeKeysByName = new Map(NODE_KEYS.map((key) => [key.name, key]));

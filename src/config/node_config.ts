@@ -2,6 +2,7 @@ import type { Address } from './address.ts';
 import type { AuthorizerConfig } from './authorizer_config.ts';
 import type { DelegationTokenConfig } from './delegation_token_config.ts';
 import type { HttpConfig } from './http_config.ts';
+import type { TelemetryConfig } from './telemetry_config.ts';
 import type { QuotaConfig } from './quota_config.ts';
 import type { ListenerSasl, MechanismConfig } from './sasl_config.ts';
 import type { SecureConfig } from './secure_config.ts';
@@ -54,6 +55,7 @@ export interface NodeConfig {
   /** Null without `authorizer.class.name`. */
   readonly authorizer: AuthorizerConfig | null;
   readonly http: HttpConfig;
+  readonly telemetry: TelemetryConfig;
   readonly delegationTokens: DelegationTokenConfig;
   /** The configs that are not defaults, for DescribeConfigs. Contains only known keys, each once, sorted by name. */
   readonly written: readonly WrittenConfig[];

@@ -68,6 +68,11 @@ export class ConfigsImage {
     return { cluster: this.of(broker, CLUSTER_DEFAULT), node: this.of(broker, String(id)) };
   }
 
+  /** Returns the configs of all resources of a type, by their names. Only those of a topic can be empty. */
+  ofType(type: ConfigResourceType): ReadonlyMap<string, ReadonlyMap<string, string>> {
+    return this.#byType.get(type)!;
+  }
+
   /** Iterates over all resources that have configs. */
   *resources(): IterableIterator<ConfiguredResource> {
     for (const [type, byName] of this.#byType) {

@@ -19,7 +19,7 @@ export const TELEMETRY_METRICS = {
   client: gauge(
     'millrace_client_info',
     'Always 1, for each client whose metrics are shown. Join it with them on client_instance_id.',
-    ...CLIENT_LABELS.map(bySeriesLimit),
+    ...[...CLIENT_LABELS, 'group_id', 'transactional_id', 'client_rack'].map(bySeriesLimit),
   ),
   clients: gauge('millrace_telemetry_clients', 'Clients whose pushed metrics are shown.'),
   series: gauge('millrace_telemetry_series', 'Series of clients that are shown.'),

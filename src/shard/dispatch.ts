@@ -215,6 +215,7 @@ export class Dispatcher {
     } else if (api.authorizer.isEnabled && this.#isTooEarly(connection, request, entry)) {
       api.closeConnection(request, describeEarlyRequest(entry, request.session.principal));
     } else {
+      api.tracer?.begin(request, api);
       // A stranger is nobody whose quota could be charged.
       if (api.image.quotas.isEmpty || connection.isStranger) api.handlers.of(header.apiKey).handle(request, api);
       else api.handleWithQuotas(request);

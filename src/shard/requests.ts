@@ -43,10 +43,13 @@ import { RequestMemory } from './request_memory.ts';
 import type { RequestPool } from './request_pool.ts';
 import type { RequestTiming } from './request_timing.ts';
 import { SteppedRequests } from './stepped_requests.ts';
+import type { RequestTracer } from './tracing/request_tracer.ts';
 
 export interface RequestsOptions extends HostView {
   readonly quotas: ClientQuotas;
   readonly timer: WorkTimer;
+  /** Null unless requests are traced. */
+  readonly tracer: RequestTracer | null;
   readonly timing: RequestTiming;
   readonly stage: StageWriter;
   readonly thread: number;
@@ -85,6 +88,8 @@ export class Requests implements ApiHost, AppendSink {
   readonly followers: FollowerTable;
   readonly leaderQuota: ReplicationQuota;
   readonly quotas: ClientQuotas;
+  readonly telemetry: HostView['telemetry'];
+  readonly tracer: RequestTracer | null;
   readonly reader: LogReader;
   readonly abortedTransactions: AbortedTransactions;
   readonly codecs: MeteredCodecs;
@@ -130,6 +135,8 @@ export class Requests implements ApiHost, AppendSink {
     this.followers = options.followers;
     this.leaderQuota = options.leaderQuota;
     this.quotas = options.quotas;
+    this.telemetry = options.telemetry;
+    this.tracer = options.tracer;
     this.reader = options.reader;
     this.abortedTransactions = options.abortedTransactions;
     this.codecs = options.codecs;
@@ -175,6 +182,7 @@ export class Requests implements ApiHost, AppendSink {
     if (request.account !== null) this.quotas.complete(request, this);
     // Only the replicas of a quorum fetch without a plan.
     request.isFollowerFetch = request.apiKey === ApiKey.Fetch && (request.fetch?.replicaId ?? 0) >= 0;
+    this.tracer?.end(request, this, true);
     // A fetch with a plan has written its own frame size, which includes its pieces.
     if (request.fetch !== null) this.handlers.fetch.forget(request);
     else if (!request.silent && request.response.position > 0) endFrame(request.response, 0);
@@ -516,6 +524,7 @@ export class Requests implements ApiHost, AppendSink {
   }
 
   #recycle(request: Request): void {
+    this.tracer?.end(request, this, false);
     this.#releaseFrame(request);
     for (const piece of request.pieces) this.#options.responses.giveBack(piece);
     empty(request.pieces);

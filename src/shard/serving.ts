@@ -3,6 +3,7 @@ import { ReplicationQuota } from '../api/fetch/replication_quota.ts';
 import type { NodeView } from '../api/host.ts';
 import { MeteredCodecs } from '../api/metered_codecs.ts';
 import { ClientQuotas } from '../api/quotas/client_quotas.ts';
+import { ClientTelemetry } from '../api/telemetry/client_telemetry.ts';
 import type { Stalls } from '../base/stalls.ts';
 import { ZERO_UUID } from '../base/uuid.ts';
 import type { ProducerIds } from '../calls/producer_ids.ts';
@@ -27,6 +28,7 @@ import type { ShardReplicas } from './replicas/shard_replicas.ts';
 import { RequestPool } from './request_pool.ts';
 import { RequestTiming } from './request_timing.ts';
 import { Requests } from './requests.ts';
+import { RequestTracer } from './tracing/request_tracer.ts';
 
 /** The part of a shard that serves requests. It takes their frames from the network, and their records to the replicas. */
 interface Serving {
@@ -90,6 +92,8 @@ export function buildServing(options: ServingOptions, network: ShardNetwork, rep
     followers: memory.followers,
     leaderQuota: new ReplicationQuota(memory.replicationRates, 'leader', config.nodeId),
     quotas: new ClientQuotas(meterContext(ports, config, memory), image.quotas, timer),
+    telemetry: new ClientTelemetry(config.telemetry, ports, image.configs, counters),
+    tracer: RequestTracer.of(config.telemetry.otlp, ports, counters),
     timer,
     reader: reading.reader,
     abortedTransactions: reading.abortedTransactions,

@@ -40,6 +40,9 @@ export const counterNames = [
   'isrChangesRefused',
   'connectionsHandedOver',
   'connectionsTakenOver',
+  'pushesRejected',
+  'pushesDropped',
+  'spansDropped',
   'operationsDenied',
   'uncleanElections',
   // See `THROTTLE_COUNTERS`.

@@ -26,6 +26,7 @@ function ask(clusterId: string | null, nodeId: number, listener = 0) {
       kraftVersion: () => 1,
       metadataEndOffset: () => 5,
     },
+    telemetry: { isOffered: false },
     body: () => new ByteReader(decodeText).resetTo(writer.copyWritten()),
     beginResponse: () => answered,
     complete: () => {},

@@ -16,6 +16,8 @@ const INTENDED = [
   // Kafka's controllers do not serve these two APIs.
   `^DescribeDelegationToken .*controller listener: /errorCode is ${DELEGATION_TOKEN_REQUEST_NOT_ALLOWED}, not ${UNKNOWN_SERVER_ERROR}$`,
   `^DescribeUserScramCredentials .*controller listener: .*/errorCode is ${CLUSTER_AUTHORIZATION_FAILED}, not ${UNKNOWN_SERVER_ERROR}$`,
+  // Millrace asks for cumulative sums.
+  '^GetTelemetrySubscriptions .*: /deltaTemporality is false, not true$',
   // Kafka leaves the name empty.
   '^DescribeUserScramCredentials .*: /results/0/user is text, not $',
   // Kafka repeats the partitions of the request, as if they were being reassigned to no replicas.

@@ -31,6 +31,9 @@ export function requestsFor(names: Names): { readonly [Name in ApiName]?: Struct
     AlterConfigs: ofTopic,
     IncrementalAlterConfigs: ofTopic,
     DescribeTopicPartitions: { cursor: null },
+    // A second request of the same client would be throttled.
+    GetTelemetrySubscriptions: { clientInstanceId: ZERO_UUID },
+    PushTelemetry: { clientInstanceId: uuidOfWords(1, 2, 3, names.TransactionalId.charCodeAt(0)), terminating: false },
     DescribeAcls: { ...anAcl, resourceTypeFilter: 1, patternTypeFilter: 1 },
     CreateAcls: { creations: [{ ...anAcl, resourceType: 2, principal: 'User:a', host: '*' }] },
     DeleteAcls: { filters: [{ ...anAcl, resourceTypeFilter: 1, patternTypeFilter: 1 }] },

@@ -94,7 +94,7 @@ function* requestsOf(client: StrangerRequest['client']): Generator<StrangerReque
 }
 
 /** Fields that each broker words or chooses itself. */
-const OWN_CHOICE = /message$|^(host|port|clusterId)$/i;
+const OWN_CHOICE = /message$|^(host|port|clusterId|clientInstanceId|subscriptionId)$/i;
 
 /** Returns the fields of a response by their paths, without the ids that a broker chooses. */
 export function comparable(response: Struct, topicIds: ReadonlyMap<string, Uuid>): Record<string, string> {

@@ -1,6 +1,5 @@
 import { deepEqual, equal, match } from 'node:assert/strict';
 import { test } from 'node:test';
-import { ZERO_UUID } from '../../src/base/uuid.ts';
 import { ByteReader } from '../../src/base/bytes.ts';
 import { codecOf } from '../../src/protocol/codec.ts';
 import { ErrorCode } from '../../src/protocol/errors.ts';
@@ -11,8 +10,8 @@ import { saslHandshakeRequest } from '../../src/protocol/schema/17_sasl_handshak
 import { describeAclsRequest, describeAclsResponse } from '../../src/protocol/schema/29_describe_acls.ts';
 import { createAclsRequest, createAclsResponse } from '../../src/protocol/schema/30_create_acls.ts';
 import { deleteAclsRequest, deleteAclsResponse } from '../../src/protocol/schema/31_delete_acls.ts';
-import { getTelemetrySubscriptionsRequest } from '../../src/protocol/schema/71_get_telemetry_subscriptions.ts';
 import { consumerGroupDescribeRequest } from '../../src/protocol/schema/69_consumer_group_describe.ts';
+import { streamsGroupDescribeRequest } from '../../src/protocol/schema/89_streams_group_describe.ts';
 import { decodeText } from '../metadata/metadata_fixture.ts';
 import { frameOf, SmallShard } from '../shard/small_shard.ts';
 
@@ -40,8 +39,8 @@ test('each kind of thing that is not served is logged once, with the client', ()
     [frameOf(saslHandshakeRequest, 1, 1, { mechanism: 'PLAIN' }), /for SASL on a listener/],
     [frameOf(consumerGroupDescribeRequest, 0, 1, { groupIds: [], includeAuthorizedOperations: false }), /new consumer/],
     [
-      frameOf(getTelemetrySubscriptionsRequest, 0, 1, { clientInstanceId: ZERO_UUID }),
-      /for GetTelemetrySubscriptions,/,
+      frameOf(streamsGroupDescribeRequest, 0, 1, { groupIds: [], includeAuthorizedOperations: false }),
+      /for streams groups,/,
     ],
     [frameOf(listOffsetsRequest, 1, 1, { replicaId: -1, topics: [] }).fill(0, 6, 8), /for ListOffsets version 0,/],
     [fetchFrom('a'), /for a replica in its rack,/],

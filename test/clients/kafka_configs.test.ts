@@ -318,7 +318,9 @@ describe('Apache Kafka’s tools for a cluster', { skip: skipKafkaTools }, () =>
   test('kafka-broker-api-versions lists the supported versions', limited, async () => {
     const lines = linesOf(await tools.run('kafka-broker-api-versions'));
     assert.match(lines[0] ?? '', new RegExp(`^127\\.0\\.0\\.1:${broker.port} \\(id: 1 `));
-    for (const { name, key, minVersion, maxVersion } of clientApis) {
+    // This broker has no HTTP thread that would take the metrics of clients.
+    const offered = clientApis.filter(({ name }) => !name.includes('Telemetry'));
+    for (const { name, key, minVersion, maxVersion } of offered) {
       // Like Apache Kafka, Millrace lists Produce from version 0, because some clients detect codecs by that.
       const from = name === 'Produce' ? 0 : minVersion;
       const range = from === maxVersion ? `${from}` : `${from} to ${maxVersion}`;
@@ -329,7 +331,7 @@ describe('Apache Kafka’s tools for a cluster', { skip: skipKafkaTools }, () =>
     }
     if (brokerKind === 'kafka') return;
     const served = lines.filter((line) => /\[usable: \d+\]/.test(line));
-    assert.equal(served.length, clientApis.length - (isKafka43 ? 1 : 0));
+    assert.equal(served.length, offered.length - (isKafka43 ? 1 : 0));
   });
 });
 

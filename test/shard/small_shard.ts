@@ -1,5 +1,9 @@
 import assert from 'node:assert/strict';
 import { ClientQuotas } from '../../src/api/quotas/client_quotas.ts';
+import { ClientTelemetry } from '../../src/api/telemetry/client_telemetry.ts';
+import { patterns } from '../../src/platform/patterns.ts';
+import { NO_MAILBOX, type Mailbox } from '../../src/port/mailbox.ts';
+import { RequestTracer } from '../../src/shard/tracing/request_tracer.ts';
 import { meterContext } from '../../src/security/quotas/quota_meter.ts';
 import { dispatchTo } from '../calls/partial_dispatch.ts';
 import { FetchSessions } from '../../src/api/fetch/fetch_sessions.ts';
@@ -122,6 +126,9 @@ export class SmallShard implements ChannelHandler {
       readonly saslListeners?: readonly SaslListener[];
       readonly responseBytes?: number;
       readonly hasReplicaSelector?: boolean;
+      readonly mailbox?: Mailbox;
+      /** Settings of client metrics and traces, as in a start file. */
+      readonly telemetry?: string;
       /** Node id of the active controller. This node has the id 1. */
       readonly activeController?: number;
       /** Executes calls to this shard that concern no partition here. */
@@ -212,6 +219,9 @@ export class SmallShard implements ChannelHandler {
     this.parked = new ParkedFetches(memory.table, 1);
     this.#makePartitions();
     const traffic = new TopicTraffic(new SharedArrayBuffer(topicTrafficBytes(16)), () => true);
+    const { telemetry } = resolveNode(overrides.telemetry ?? '');
+    const entropy = { fill: (bytes: Uint8Array) => void bytes.fill(++this.#seed), uint32: () => 2 ** 31 };
+    const ports = { entropy, kernels: simKernels, log, mailbox: overrides.mailbox ?? NO_MAILBOX, patterns };
     this.requests = new Requests({
       stage: memory.stage,
       counters: memory.counters,
@@ -242,6 +252,8 @@ export class SmallShard implements ChannelHandler {
         this.image.quotas,
         timer,
       ),
+      telemetry: new ClientTelemetry(telemetry, ports, this.image.configs, memory.counters),
+      tracer: RequestTracer.of(telemetry.otlp, ports, memory.counters),
       timer,
       reader: overrides.reader ?? (null as unknown as LogReader),
       abortedTransactions: null as unknown as AbortedTransactions,

@@ -58,6 +58,9 @@ export function drawRequest(random: SeededRandom, only: string): DrawnRequest {
 const WEIGHTS: Partial<Record<ApiName, number>> = {
   // The two brokers have different log directories.
   AlterReplicaLogDirs: 0,
+  // Each broker has its own ids for clients and subscriptions.
+  GetTelemetrySubscriptions: 0,
+  PushTelemetry: 0,
   Produce: 6,
   Fetch: 5,
   CreateTopics: 3,

@@ -6,3 +6,9 @@ export const CLIENT_METRICS_KEYS = [
   ['match', 'LIST', '', ANY, 'MEDIUM', []],
   ['metrics', 'LIST', '', ANY, 'MEDIUM', []],
 ] as const satisfies readonly TopicRow[];
+
+export const CLIENT_METRICS_EFFECTS: Readonly<Record<(typeof CLIENT_METRICS_KEYS)[number][0], string>> = {
+  'interval.ms': 'Time between two pushes of a client.',
+  match: 'Selects clients, as attribute=regular expression. All must match. Empty: every client.',
+  metrics: 'Prefixes of the names of the metrics that clients push. *: all.',
+};

@@ -1,5 +1,5 @@
 import { assert } from '../../base/assert.ts';
-import type { Request, RequestOrigin } from '../../api/request.ts';
+import { UNKNOWN_SOFTWARE, type Request, type RequestOrigin } from '../../api/request.ts';
 import type { Socket, SocketEvents } from '../../port/network.ts';
 import { ApiKey } from '../../protocol/api_keys.ts';
 import type { ServerLogin } from '../../security/sasl/server_login.ts';
@@ -29,6 +29,7 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
   readonly listener: number;
   readonly remoteAddress: string;
   session: Session;
+  software = UNKNOWN_SOFTWARE;
   /** Set by `Logins` if the listener has SASL. */
   login: ServerLogin | null = null;
   readonly socket: Socket;

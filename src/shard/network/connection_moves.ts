@@ -74,12 +74,19 @@ export class ConnectionMoves {
 
   #handOver(connection: Connection, shard: number): void {
     const { connections } = this.#options;
-    const { listener, claim, moves } = connection;
+    const { listener, claim, moves, software } = connection;
     const descriptor = connection.socket.handOver();
     if (descriptor < 0) return connection.majority.restart();
     connections.handedOver(connection);
     const limits = { limitsListener: claim.listener, limitsEntry: claim.entry };
-    const moved = { descriptor, listener, ...limits, moves: moves + 1, ...(connection.login?.loggedIn ?? NO_LOGIN) };
+    const moved = {
+      descriptor,
+      listener,
+      ...limits,
+      moves: moves + 1,
+      software,
+      ...(connection.login?.loggedIn ?? NO_LOGIN),
+    };
     this.#underWay++;
     askWith(this.#options, shard, nodeCall(Call.TakeOverConnection), moved, (response) => {
       this.#underWay--;
@@ -87,16 +94,25 @@ export class ConnectionMoves {
     });
   }
 
-  #takeOver({ descriptor, listener, limitsListener, limitsEntry, moves, ...loggedIn }: MovedConnection): void {
+  #takeOver({
+    descriptor,
+    listener,
+    limitsListener,
+    limitsEntry,
+    moves,
+    software,
+    ...loggedIn
+  }: MovedConnection): void {
     const { network, connections } = this.#options;
     const claim = new ConnectionClaim(limitsListener, limitsEntry);
-    connections.takeOver(
+    const connection = connections.takeOver(
       listener,
       network.takeOver(descriptor),
       claim,
       moves,
       loggedIn.mechanism === '' ? null : loggedIn,
     );
+    connection.software = software;
   }
 
   /**

@@ -108,7 +108,13 @@ export class Connections {
   }
 
   /** Takes a socket that the gate has accepted. */
-  add(listener: number, socket: Socket, claim: ConnectionClaim, moves = 0, loggedIn: LoggedIn | null = null): void {
+  add(
+    listener: number,
+    socket: Socket,
+    claim: ConnectionClaim,
+    moves = 0,
+    loggedIn: LoggedIn | null = null,
+  ): Connection {
     const connection = new Connection(this.#nextId++, listener, socket, claim, this, this.nowMs(), moves);
     this.#open.set(connection.id, connection);
     // Only a started socket can be paused.
@@ -118,12 +124,19 @@ export class Connections {
     if (this.#isStopping) connection.pause(PAUSED_FOR_STOP);
     // From now on the idle time is checked, even if this is the only connection and never sends anything.
     this.#host.wake();
+    return connection;
   }
 
   /** Takes a socket that another shard has handed over. `moves` is how often the connection has moved so far. */
-  takeOver(listener: number, socket: Socket, claim: ConnectionClaim, moves: number, loggedIn: LoggedIn | null): void {
+  takeOver(
+    listener: number,
+    socket: Socket,
+    claim: ConnectionClaim,
+    moves: number,
+    loggedIn: LoggedIn | null,
+  ): Connection {
     this.#counters.add(counter.connectionsTakenOver, 1);
-    this.add(listener, socket, claim, moves, loggedIn);
+    return this.add(listener, socket, claim, moves, loggedIn);
   }
 
   /** Forgets a connection whose socket was handed over. */

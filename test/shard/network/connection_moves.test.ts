@@ -4,6 +4,17 @@ import { shardOf } from '../../../src/control/logs/shard_of_replica.ts';
 import { produceRequest, produceResponse } from '../../../src/protocol/schema/00_produce.ts';
 import { fetchRequest, fetchResponse } from '../../../src/protocol/schema/01_fetch.ts';
 import { createTopicsRequest, createTopicsResponse } from '../../../src/protocol/schema/19_create_topics.ts';
+import { apiVersionsRequest, apiVersionsResponse } from '../../../src/protocol/schema/18_api_versions.ts';
+import {
+  incrementalAlterConfigsRequest,
+  incrementalAlterConfigsResponse,
+} from '../../../src/protocol/schema/44_incremental_alter_configs.ts';
+import {
+  getTelemetrySubscriptionsRequest,
+  getTelemetrySubscriptionsResponse,
+} from '../../../src/protocol/schema/71_get_telemetry_subscriptions.ts';
+import { ZERO_UUID } from '../../../src/base/uuid.ts';
+import { KeptMailbox } from '../../api/telemetry/kept_mailbox.ts';
 import { saslHandshakeRequest, saslHandshakeResponse } from '../../../src/protocol/schema/17_sasl_handshake.ts';
 import {
   saslAuthenticateRequest,
@@ -116,6 +127,40 @@ test('a shard with 1.5 times the average number of connections takes no more, an
   const most = Math.max(...counts);
   assert.ok(most > average && most <= Math.ceil(1.5 * average), counts.join());
   for (const client of clients) node.write(client, MANY);
+});
+
+test("the name of a client's software moves with its connection, so that its subscription to metrics still matches", () => {
+  const node = new ProducersOfNode(2, 1, {
+    ...product,
+    startShard: (ports, boot) => product.startShard({ ...ports, mailbox: new KeptMailbox() }, boot),
+  });
+  const configs = Object.entries({ metrics: 'a', match: 'client_software_name=lib' });
+  node.ask(
+    { request: incrementalAlterConfigsRequest, response: incrementalAlterConfigsResponse, version: 1 },
+    {
+      resources: [
+        {
+          resourceType: 16,
+          resourceName: 's',
+          configs: configs.map(([name, value]) => ({ name, value, configOperation: 0 })),
+        },
+      ],
+      validateOnly: false,
+    },
+  );
+  const clients = connectOnAll(node, 2);
+  for (let idle = 0; idle < 5 * clients.length; idle++) node.connect();
+  const versions = { request: apiVersionsRequest, response: apiVersionsResponse, version: 3 };
+  const get = { request: getTelemetrySubscriptionsRequest, response: getTelemetrySubscriptionsResponse, version: 0 };
+  for (const client of clients) {
+    client.send(versions, { clientSoftwareName: 'lib', clientSoftwareVersion: '1' }, () => {}, assert.fail);
+    node.write(client, MANY);
+    let asked: readonly string[] | null = null;
+    client.send(get, { clientInstanceId: ZERO_UUID }, (response) => (asked = response.requestedMetrics), assert.fail);
+    node.runUntil(() => asked !== null);
+    assert.deepEqual(asked, ['a']);
+  }
+  assert.ok(node.node.host.handOvers > 0);
 });
 
 test('a login moves with its connection, and still expires', () => {

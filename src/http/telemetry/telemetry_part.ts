@@ -1,0 +1,100 @@
+import { PUSHED, TRACED, type Push, type Span } from '../../api/telemetry/letters.ts';
+import type { OtlpConfig } from '../../config/telemetry_config.ts';
+import type { Exposition } from '../../metrics/exposition.ts';
+import { TELEMETRY_METRICS } from '../../metrics/telemetry_metrics.ts';
+import { counter } from '../../shared-memory/counters.ts';
+import type { HttpHost, HttpPart } from '../http_part.ts';
+import { ClientSeries } from './client_series.ts';
+import { ExportQueue } from './export_queue.ts';
+import { postOtlp } from './otlp_post.ts';
+import type { Attributes } from './protobuf.ts';
+import { PushedMetrics } from './pushed_metrics.ts';
+import { encodeSpan, traceRequest } from './spans.ts';
+
+/** Takes pushes and spans from the shards, for `/metrics` and for the OTLP endpoint. */
+export class TelemetryPart implements HttpPart {
+  readonly #host: HttpHost;
+  readonly #series: ClientSeries;
+  readonly #pushes = { accepted: 0, unreadable: 0 };
+  /** Null without an endpoint. */
+  readonly #exports: Readonly<Record<'metrics' | 'traces', ExportQueue>> | null;
+  #nextWarningMs = 0;
+
+  constructor(host: HttpHost) {
+    const { seriesMax, otlp } = host.config.telemetry;
+    this.#host = host;
+    this.#series = new ClientSeries(seriesMax);
+    this.#exports = otlp && this.#queuesFor(otlp);
+    for (const mailbox of host.mailboxes.slice(1)) {
+      mailbox.receive(PUSHED, (push) => this.#takePush(push));
+      mailbox.receive(TRACED, (span) => this.#takeSpan(span));
+    }
+  }
+
+  *collect(exposition: Exposition): Iterable<void> {
+    const ofShards = (index: number): number => this.#host.node?.counters.sum(index) ?? 0;
+    const rejected = ofShards(counter.pushesRejected);
+    const pushes = { ...this.#pushes, rejected, dropped: ofShards(counter.pushesDropped) };
+    exposition.begin(TELEMETRY_METRICS.pushes);
+    for (const [result, count] of Object.entries(pushes)) exposition.sample(count, result);
+    exposition.begin(TELEMETRY_METRICS.droppedPoints);
+    for (const [reason, count] of Object.entries(this.#series.dropped)) exposition.sample(count, reason);
+    if (this.#exports !== null) exposition.begin(TELEMETRY_METRICS.exports);
+    for (const [signal, { counts }] of Object.entries(this.#exports ?? {})) {
+      const dropped = counts.dropped + (signal === 'traces' ? ofShards(counter.spansDropped) : 0);
+      for (const [result, count] of Object.entries({ ...counts, dropped })) exposition.sample(count, signal, result);
+    }
+    yield* this.#series.collect(exposition, this.#host.clock.monotonicMs());
+  }
+
+  #queuesFor(otlp: OtlpConfig): Record<'metrics' | 'traces', ExportQueue> {
+    const queue = (signal: 'metrics' | 'traces', requestOf: (items: Uint8Array) => Uint8Array): ExportQueue =>
+      new ExportQueue(signal, (items, done) => void postOtlp(otlp, signal, requestOf(items)).then(done), this.#host);
+    return {
+      metrics: queue('metrics', (items) => items),
+      traces: queue('traces', (spans) => traceRequest(spans, this.#resource())),
+    };
+  }
+
+  #takePush(push: Push): void {
+    const pushed = this.#read(push);
+    this.#pushes[pushed === null ? 'unreadable' : 'accepted']++;
+    if (pushed === null) return;
+    this.#series.take(push, pushed, this.#host.clock.monotonicMs());
+    if (this.#host.config.telemetry.otlp?.forwardsMetrics !== true) return;
+    const { nodeId, clusterId } = this.#identity();
+    this.#exports!.metrics.add(() => pushed.forExport({ ...push.client, broker_id: nodeId, cluster_id: clusterId }));
+  }
+
+  #read({ metrics, client }: Push): PushedMetrics | null {
+    try {
+      return new PushedMetrics(metrics, this.#series.pointsMax);
+    } catch (error) {
+      const nowMs = this.#host.clock.monotonicMs();
+      if (nowMs < this.#nextWarningMs) return null;
+      this.#nextWarningMs = nowMs + 60_000;
+      const fields = { client: client.client_id, peer: client.client_source_address, why: (error as Error).message };
+      this.#host.log.warn('the metrics that a client has pushed cannot be read; this is logged once a minute', fields);
+      return null;
+    }
+  }
+
+  #takeSpan(span: Span): void {
+    this.#exports?.traces.add(() => encodeSpan(span, { traceId: randomHex(16), spanId: randomHex(8) }));
+  }
+
+  #resource(): Attributes {
+    const { nodeId, clusterId } = this.#identity();
+    return { 'service.name': 'millrace', 'service.instance.id': nodeId, 'kafka.cluster.id': clusterId };
+  }
+
+  #identity(): { readonly nodeId: string; readonly clusterId: string } {
+    const { node } = this.#host;
+    return { nodeId: String(node?.config.nodeId ?? ''), clusterId: node?.boot.clusterId ?? '' };
+  }
+}
+
+/** Ids of traces need not be secret, and `node:crypto` would cost memory. */
+function randomHex(bytes: number): string {
+  return Buffer.from(Array.from({ length: bytes }, () => Math.random() * 256)).toString('hex');
+}

@@ -1,0 +1,24 @@
+import { deepEqual, equal } from 'node:assert/strict';
+import { test } from 'node:test';
+import { postOtlp } from '../../../src/http/telemetry/otlp_post.ts';
+import { startReceiver } from './otlp.ts';
+
+const post = (endpoint: string, timeoutMs = 60_000) =>
+  postOtlp({ endpoint, headers: {}, timeoutMs }, 'metrics', Buffer.from('a'));
+
+test('a redirect is not followed, and Retry-After is read', async () => {
+  using receiver = await startReceiver((response) =>
+    response.writeHead(307, { location: '/elsewhere', 'retry-after': '3' }).end('text'),
+  );
+  deepEqual(await post(receiver.url), { status: 307, why: 'HTTP status 307', retryAfterMs: 3000 });
+  equal(receiver.received.length, 1);
+});
+
+test('an endpoint that hangs up, stays silent or has no TLS gives an outcome', async () => {
+  using rude = await startReceiver((response) => response.destroy());
+  using silent = await startReceiver(() => {});
+  equal((await post(rude.url)).status, 0);
+  equal((await post(silent.url, 20)).why, 'no response within 20 ms');
+  equal((await post(rude.url.replace('http', 'https'))).status, 0);
+  equal(rude.received.length, 1);
+});
