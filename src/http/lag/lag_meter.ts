@@ -210,7 +210,7 @@ const ROUND_MS = 3000;
 const SEARCH_READS_MAX = 8;
 const FIRST_READ_BYTES = 4096;
 const FURTHER_READ_BYTES = 256 * 1024;
-const READ_AGAIN_MS = 60_000;
+const READ_AGAIN_MS = 300_000;
 const STAND_IN_MS_MAX = 120_000;
 /** A timestamp that is further in the future says nothing about how long its record has waited. */
 const CLOCK_SKEW_MS_MAX = 60_000;

@@ -32,7 +32,7 @@ export function lagPart(host: HttpHost): HttpPart {
 }
 
 /** Drops the groups that another node has taken over since the sample, so that no sum counts them twice, and deleted topics. */
-function stillHere(groups: readonly MeasuredGroup[], node: ObservedNode): MeasuredGroup[] {
+export function stillHere(groups: readonly MeasuredGroup[], node: ObservedNode): MeasuredGroup[] {
   const image = node.image();
   const now = new RowSnapshot();
   return groups

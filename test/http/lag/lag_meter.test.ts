@@ -124,7 +124,7 @@ test('groups at one offset share a read, and a group that stands still grows old
       [0, 1],
     ],
   );
-  time.passedMs = 61_000;
+  time.passedMs = 301_000;
   await shown(0, 0, 1, 2);
   deepEqual(leader.reads, [0, 1, 0]);
 });
