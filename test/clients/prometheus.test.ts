@@ -1,5 +1,5 @@
 /** A real Prometheus scrapes three nodes that have TLS and logins, while clients write, read and commit. */
-import { deepEqual, equal, ok } from 'node:assert/strict';
+import { deepEqual, doesNotMatch, equal, match, ok } from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -60,6 +60,10 @@ async function eventually(check: () => Promise<void>): Promise<void> {
       if (performance.now() > endMs) throw error;
     }
   }
+}
+
+function statusesOf(targets: readonly string[], path: string): Promise<number[]> {
+  return Promise.all(targets.map(async (target) => (await fetch(`http://${target}${path}`)).status));
 }
 
 function lint(input: string | Uint8Array): void {
@@ -161,6 +165,12 @@ describe('Prometheus', { skip }, () => {
     }
   });
 
+  test('without a login, a node shows what the alert of hidden names looks for', limited, async () => {
+    const text = await (await fetch(`http://${targets[0]}/metrics`)).text();
+    match(text, /^kafka_server_replicamanager_leadercount /m);
+    doesNotMatch(text, /kafka_log_log_size|orders|packers/);
+  });
+
   test('sums over the nodes agree with what the clients have done', limited, async () => {
     const { records, bytes, batches, commits, aborts } = await load.finish();
     const traffic = (name: string): string => `sum(kafka_server_brokertopicmetrics_${name}_total{topic="orders"})`;
@@ -196,26 +206,36 @@ describe('Prometheus', { skip }, () => {
     });
   });
 
-  test('a node that stops raises its alerts, and the others take over its series', limited, async () => {
-    const { records } = await load.finish();
-    const alerts = (names: string): string => `count(ALERTS{alertname=~"Millrace(${names})"}) or vector(0)`;
-    const ofLoss = alerts('NodeDown|BrokerFenced|VoterMissing|UnderReplicated');
-    const whole = {
-      [alerts('NotScraped|NodeNotReady|NoController|PartitionsOffline|UnderMinIsr|NamesHidden')]: 0,
-      'sum(kafka_topic_partitions{topic="orders"})': PARTITIONS,
-      'sum(kafka_topic_partition_current_offset{topic="orders"})': records,
-      'sum(kafka_consumergroup_current_offset{consumergroup="packers"})': records,
-    };
-    await become({ ...whole, [ofLoss]: 0, 'sum(millrace_node_ready)': 3 });
-    const controller = await cluster.waitForController();
-    await controller.stop();
-    await become({
-      ...whole,
-      [ofLoss]: 4,
-      'sum(millrace_node_ready)': 2,
-      'sum(kafka_cluster_partition_atminisr{topic="orders"})': PARTITIONS,
-    });
-    await controller.start();
-    await become({ ...whole, [ofLoss]: 0, 'sum(millrace_node_ready)': 3 });
-  });
+  test(
+    'O2: a node that stops raises its alerts, and the others stay ready and take over its series',
+    limited,
+    async () => {
+      const { records } = await load.finish();
+      const alerts = (names: string): string => `count(ALERTS{alertname=~"Millrace(${names})"}) or vector(0)`;
+      const ofLoss = alerts('NodeDown|BrokerFenced|VoterMissing|UnderReplicated');
+      const whole = {
+        [alerts('NotScraped|NodeNotReady|NoController|PartitionsOffline|UnderMinIsr|NamesHidden')]: 0,
+        [alerts('NodeRestarting|UncleanElection|DiskFailed|ReplicasOffline|Coordinator.*|CertificateExpiring')]: 0,
+        [alerts('ConsumerBehind|ConsumerMissedRecords')]: 2,
+        'sum(kafka_topic_partitions{topic="orders"})': PARTITIONS,
+        'sum(kafka_topic_partition_current_offset{topic="orders"})': records,
+        'sum(kafka_consumergroup_current_offset{consumergroup="packers"})': records,
+      };
+      await become({ ...whole, [ofLoss]: 0, 'sum(millrace_node_ready)': 3 });
+      const controller = await cluster.waitForController();
+      await controller.stop();
+      await become({
+        ...whole,
+        [ofLoss]: 4,
+        'sum(millrace_node_ready)': 2,
+        'sum(kafka_cluster_partition_atminisr{topic="orders"})': PARTITIONS,
+      });
+      const others = targets.toSpliced(controller.id - 1, 1);
+      deepEqual(await statusesOf(others, '/readyz'), [200, 200]);
+      deepEqual(await statusesOf(others, '/readyz?roll=1'), [503, 503]);
+      await controller.start();
+      await become({ ...whole, [ofLoss]: 0, 'sum(millrace_node_ready)': 3 });
+      await eventually(async () => deepEqual(await statusesOf(targets, '/readyz?roll=1'), [200, 200, 200]));
+    },
+  );
 });
