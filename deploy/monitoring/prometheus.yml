@@ -15,7 +15,7 @@ scrape_configs:
         labels:
           # This label tells clusters apart.
           namespace: default
-    # A cluster with logins or ACLs shows the names of topics and groups only to a user.
+    # A cluster with logins or ACLs shows topics and groups only to a user who may describe the cluster.
     # basic_auth: { username: prometheus, password_file: millrace-password }
     # With millrace.http.tls.enable=true:
     # scheme: https
