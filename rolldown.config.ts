@@ -71,11 +71,12 @@ function licenceOf(name: string): string {
  */
 const asciiOnly: Plugin = {
   name: 'ascii only',
-  renderChunk: {
-    order: 'post',
-    handler: (code) => ({
-      code: code.replace(/[^\0-\x7f]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`),
-    }),
+  // After `renderChunk`, the bundler prints the code once more, and writes escapes as characters.
+  generateBundle(_, files) {
+    for (const file of Object.values(files)) {
+      if (file.type !== 'chunk') continue;
+      file.code = file.code.replace(/[^\0-\x7f]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
+    }
   },
 };
 

@@ -1,5 +1,6 @@
 /** `npm start` and `prepare.cjs`, in a copy of the sources. */
 import assert from 'node:assert/strict';
+import { isAscii } from 'node:buffer';
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { symlinkSync, utimesSync, writeFileSync } from 'node:fs';
@@ -17,7 +18,7 @@ function copyOfSources(context: TestContext): string {
   context.after(() => rmSync(tree, { recursive: true }));
   for (const name of [...SOURCES, ...SETTINGS]) cpSync(join(root, name), join(tree, name), { recursive: true });
   mkdirSync(join(tree, 'node_modules'));
-  for (const name of ['commander', 'properties-file', 'rolldown', 'snappyjs']) {
+  for (const name of ['commander', 'hono', 'properties-file', 'rolldown', 'snappyjs']) {
     symlinkSync(join(root, 'node_modules', name), join(tree, 'node_modules', name));
   }
   return tree;
@@ -44,6 +45,7 @@ test('npm start runs the build, and builds exactly when that is stale', (context
   const tree = copyOfSources(context);
   setVersion(tree, 'one');
   assert.deepEqual(start(tree), { status: 0, stdout: 'one js\n', stderr: BUILDING });
+  assert.ok(isAscii(readFileSync(join(tree, 'dist/shard.js'))), 'one other character doubles the size of the source');
   utimesSync(join(tree, 'src/node.ts'), new Date(), new Date());
   assert.deepEqual(start(tree), { status: 0, stdout: 'one js\n', stderr: '' });
   setVersion(tree, 'two');
