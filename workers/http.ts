@@ -15,6 +15,7 @@ import { createKernels } from '../src/platform/kernels.ts';
 import { createLog, logToTerminal } from '../src/platform/log.ts';
 import { openMailbox } from '../src/platform/mailboxes.ts';
 import { takenBy } from '../src/platform/port_probe.ts';
+import { giveBackAfterStart } from '../src/platform/spare_heap.ts';
 import { messageOf } from '../src/platform/thrown_values.ts';
 
 useLightGlobals();
@@ -39,6 +40,7 @@ startServer(host, buildParts(host)).then(
     const log = rareLogOf(host.log, host.clock);
     process.on('uncaughtException', (error) => log.error('the HTTP thread has met a bug', { why: messageOf(error) }));
     tell({ kind: 'listening', port: bound.port });
+    giveBackAfterStart('http');
   },
   (error: Error) => tell({ kind: 'refused', taken: takenBy(address, port, error, 'http') }),
 );

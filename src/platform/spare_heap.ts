@@ -11,7 +11,7 @@ const IDLE_SHARE = { first: 0.25, later: 0.03 } as const;
  * has 10 MiB, and a shard up to 16 MiB after some work. Smaller heaps are left alone, because a collection also
  * discards compiled code: the next requests are a fifth slower until V8 has compiled it again.
  */
-const COLLECTED_BYTES_MIN = { control: 12 * 1024 * 1024, shard: 20 * 1024 * 1024 } as const;
+const COLLECTED_BYTES_MIN = { control: 12 * 1024 * 1024, shard: 20 * 1024 * 1024, http: 12 * 1024 * 1024 } as const;
 /** The next collection needs a heap that has grown by this factor since the last one. */
 const GROWTH = 1.5;
 /**

@@ -5,7 +5,10 @@
  * of resident memory. Hono's adapter for Node loads them too, so `exchange.ts` takes its place.
  */
 export function useLightGlobals(): void {
-  Object.defineProperties(globalThis, { Headers: { value: LightHeaders }, Response: { value: LightResponse } });
+  const classes = { Headers: LightHeaders, Response: LightResponse };
+  // Defining a property anew would first load its old value.
+  for (const name of Object.keys(classes)) Reflect.deleteProperty(globalThis, name);
+  Object.assign(globalThis, classes);
 }
 
 type HeaderSource = Iterable<readonly [string, string]> | Readonly<Record<string, string>>;

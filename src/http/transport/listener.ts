@@ -1,10 +1,12 @@
+import { once } from 'node:events';
 import { createServer as createHttpServer, type Server as HttpServer } from 'node:http';
 import { createServer, type AddressInfo, type Socket } from 'node:net';
 
 import type { HttpConfig } from '../../config/http_config.ts';
 import { addressesOf, listenAddressOf } from '../../platform/host_addresses.ts';
+import { bindAtOnce } from '../../platform/network/bound_socket.ts';
 import type { ReloadingContext } from '../../platform/tls/reloading.ts';
-import { messageOf } from '../../platform/thrown_values.ts';
+import { isError, messageOf } from '../../platform/thrown_values.ts';
 import type { Log } from '../../port/log.ts';
 import type { Connection, Connections } from './connections.ts';
 import { exchange, refuse, type Application } from './exchange.ts';
@@ -45,10 +47,10 @@ export async function listen(options: ListenerOptions): Promise<Listening> {
     if (tls === null) serve(socket);
     else secure(tls, socket, connection, serve, rareLog);
   });
-  const address = host === '' ? {} : { host: listenAddressOf(await addressesOf(host)) ?? host };
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject).listen({ ...address, port, exclusive: true }, resolve);
-  });
+  const address = host === '' ? '' : (listenAddressOf(await addressesOf(host)) ?? host);
+  const bound = bindAtOnce(address, port, false);
+  if (isError(bound)) throw bound;
+  await once(server.listen(bound ?? { ...(address === '' ? {} : { host: address }), port }), 'listening');
   server.on('error', (error) => rareLog.warn('cannot accept an HTTP connection', { why: messageOf(error) }));
   return { port: (server.address() as AddressInfo).port, close: () => void server.close() };
 }
