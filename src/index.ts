@@ -43,7 +43,7 @@ export interface BrokerOptions extends SecurityOptions {
   readonly config?: BrokerSettings;
   /**
    * Called with each log line. Without it, warnings about `config` go to `process.emitWarning`, the few lines of the shards
-   * go to standard error, and the rest is dropped.
+   * and of the HTTP side go to standard error, and the rest is dropped.
    */
   readonly log?: (line: string) => void;
 }
