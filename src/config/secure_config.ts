@@ -1,3 +1,4 @@
+import { isEveryAddress, isWellFormedHost } from './address.ts';
 import type { Findings } from './problems.ts';
 import type { ConfigValues } from './values.ts';
 
@@ -10,6 +11,8 @@ export interface SecureConfig {
   readonly secrets: readonly string[];
   /** `millrace.admin.password` */
   readonly adminPassword: string | null;
+  /** `millrace.certificate.hosts` */
+  readonly hosts: readonly string[];
 }
 
 /** Who a node is to other nodes. Its type is not `User`, so no login with a password has this principal. */
@@ -26,7 +29,7 @@ export const AUTHORITY_FILE = 'millrace-ca.pem';
 /** Returns null without `millrace.secure`. */
 export function readSecure(values: ConfigValues, findings: Findings): SecureConfig | null {
   if (!values.boolean('millrace.secure')) {
-    for (const key of ['millrace.admin.password', SECOND_SECRET] as const) {
+    for (const key of ['millrace.admin.password', SECOND_SECRET, HOSTS] as const) {
       if (values.isWritten(key)) findings.error(values, key, 'protects nothing without millrace.secure=true');
     }
     return null;
@@ -39,7 +42,11 @@ export function readSecure(values: ConfigValues, findings: Findings): SecureConf
     if (secret !== null && !isStrongSecret(secret)) findings.error(values, key, STRONG_SECRET);
     return secret ?? [];
   });
-  return { secrets, adminPassword: values.textOrNull('millrace.admin.password') };
+  const hosts = values.list(HOSTS);
+  if (hosts.length > HOSTS_MAX || hosts.some((host) => isEveryAddress(host) || !isWellFormedHost(host))) {
+    findings.error(values, HOSTS, `must be up to ${HOSTS_MAX} host names or addresses, without ports and wildcards`);
+  }
+  return { secrets, adminPassword: values.textOrNull('millrace.admin.password'), hosts };
 }
 
 /**
@@ -55,6 +62,9 @@ function isStrongSecret(text: string): boolean {
 
 const SECRET = 'millrace.cluster.secret';
 const SECOND_SECRET = 'millrace.cluster.second.secret';
+const HOSTS = 'millrace.certificate.hosts';
+/** A request for a certificate has room for these beside 100 seeds. */
+const HOSTS_MAX = 16;
 const STRONG_SECRET =
   'must be at least 128 random bits with millrace.secure, as 32 or more characters of hexadecimal or base64; ' +
   "'openssl rand -base64 32' prints such a text";

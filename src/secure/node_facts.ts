@@ -32,7 +32,7 @@ export function readNodeFacts(ports: StoragePorts, config: NodeConfig): NodeFact
   const directoryId = knownId ?? chooseDirectoryId(ports, config);
   if (directoryId instanceof DiskError) return directoryId.toString();
 
-  const { seeds } = config.joining!;
+  const { seeds, secure } = config.joining!;
   const own = [...config.listeners.flatMap((listener) => [listener.advertised, listener]), membership?.address];
   // The zone of an IPv6 address is no part of a certificate.
   const named = [...own, ...seeds].flatMap((address) => address?.host.replace(/%.*/, '') ?? []);
@@ -40,7 +40,9 @@ export function readNodeFacts(ports: StoragePorts, config: NodeConfig): NodeFact
   return {
     directoryId,
     isFormatted: knownId !== null,
-    hosts: [...new Set([...named.filter((host) => !isEveryAddress(host)), 'localhost', '127.0.0.1', '::1'])],
+    hosts: [
+      ...new Set([...named.filter((host) => !isEveryAddress(host)), ...secure!.hosts, 'localhost', '127.0.0.1', '::1']),
+    ],
     controllers: [...new Map([...seeds, ...peers].map((address) => [addressText(address), address])).values()],
   };
 }

@@ -74,3 +74,12 @@ test('a secret must look like 128 random bits', () => {
   }
   match(resolveFile(`${SECURE}millrace.cluster.second.secret=old`).errors.join(), /at least 128 random bits/);
 });
+
+test('a certificate can name further hosts, but no wildcards', () => {
+  const key = 'millrace.certificate.hosts';
+  deepEqual(resolveFile(`${SECURE}${key}=kafka.svc,::1`).node!.joining!.secure!.hosts, ['kafka.svc', '::1']);
+  for (const hosts of ['*.svc', 'kafka:9092', '0.0.0.0', Array.from({ length: 17 }, (_, at) => `h${at}`).join()]) {
+    match(resolveFile(`${SECURE}${key}=${hosts}`).errors.join(), /up to 16 host names/, hosts);
+  }
+  match(resolveFile(`${SEEDS}${key}=kafka.svc`).errors.join(), /without millrace.secure/);
+});

@@ -5,6 +5,7 @@ export const MILLRACE_KEYS = [
   ['millrace.acls.max', 'INT', '100000', between(1, 1_000_000), 'LOW', 'read-only'],
   ['millrace.admin.password', 'PASSWORD', null, NOT_EMPTY, 'MEDIUM', 'read-only'],
   ['millrace.arena.bytes', 'LONG', null, between(8_388_608, 2_147_418_112), 'MEDIUM', 'read-only'],
+  ['millrace.certificate.hosts', 'LIST', '', ANY, 'LOW', 'read-only'],
   ['millrace.cluster.second.secret', 'PASSWORD', null, NOT_EMPTY, 'LOW', 'read-only'],
   ['millrace.cluster.secret', 'PASSWORD', null, NOT_EMPTY, 'HIGH', 'read-only'],
   ['millrace.controlled.shutdown.timeout.ms', 'LONG', '20000', atLeast(1), 'LOW', 'read-only'],
@@ -46,6 +47,8 @@ export const MILLRACE_EFFECTS: Readonly<Record<(typeof MILLRACE_KEYS)[number][0]
     'With millrace.secure, the password with which the user admin is created. Without it, a random one is printed once. It does not change an existing password.',
   'millrace.arena.bytes':
     'Memory for the requests of each shard, and as much again for its responses. The default depends on queued.max.request.bytes and the memory of the machine.',
+  'millrace.certificate.hosts':
+    'With millrace.secure, up to 16 more hosts that the certificate of this node names, such as that of a load balancer.',
   'millrace.cluster.second.secret':
     'With millrace.secure, another secret whose certificates the node trusts while millrace.cluster.secret is being changed.',
   'millrace.cluster.secret':
