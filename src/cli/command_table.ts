@@ -58,7 +58,7 @@ export const COMMANDS: readonly CommandRow[] = [
   {
     name: 'cluster',
     usage: '',
-    summary: 'show the nodes of a cluster',
+    summary: 'show the nodes of a cluster, or remove numbered ones',
     folder: 'cluster',
   },
   {
@@ -72,6 +72,12 @@ export const COMMANDS: readonly CommandRow[] = [
     usage: '[options]',
     summary: 'let a node leave its cluster for good',
     folder: 'cluster',
+  },
+  {
+    name: 'reuse',
+    usage: '[options]',
+    summary: 'set the files of a node aside that has left, so that it can join as a new one',
+    folder: 'format',
   },
   {
     name: 'token',
@@ -88,7 +94,7 @@ export const COMMANDS: readonly CommandRow[] = [
   {
     name: 'admin',
     usage: '',
-    summary: 'replace the lost password of the administrator of a secure cluster',
+    summary: 'set the passwords of users, or replace the lost one of the administrator',
     folder: 'secure',
   },
   {

@@ -3,6 +3,8 @@ import type { GroupMembership, Membership, Peer } from './membership.ts';
 import { problemOf } from './membership_checks.ts';
 
 export const MEMBERSHIP_FILE = 'millrace-membership.json';
+/** Appended to the name of the membership file when the node has been decommissioned. */
+export const LEFT_SUFFIX = '.left';
 
 const VERSION = 1;
 

@@ -5,6 +5,7 @@ import { startOptionsOf } from '../common/start_arguments.ts';
 import { addFormatOptions, formatRequestOf, type ParsedFormatOptions } from './format_arguments.ts';
 import { formatCommand } from './format_command.ts';
 import { createFormatMachine } from './format_machine.ts';
+import { reuseCommand, REUSE_HELP } from './reuse_command.ts';
 
 /** @public The command line loads this file by its path. */
 export const commands: Commands = {
@@ -15,6 +16,16 @@ export const commands: Commands = {
         end(await formatCommand(asked, surroundings(), output, createFormatMachine));
       },
     );
+  },
+
+  reuse(command, { output, surroundings, end }) {
+    command
+      .option('-c, --config <file>', 'configuration file of the node')
+      .option('-d, --data-dir <path>', 'log directory (log.dirs)')
+      .addHelpText('after', REUSE_HELP)
+      .action(async (options: { readonly config?: string; readonly dataDir?: string }) =>
+        end(await reuseCommand(startOptionsOf(options), surroundings(), output, createFormatMachine)),
+      );
   },
 
   'random-uuid'(command, { output }) {

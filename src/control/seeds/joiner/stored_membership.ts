@@ -1,7 +1,12 @@
 import { isUuid, type Uuid } from '../../../base/uuid.ts';
 import type { NodeConfig } from '../../../config/node_config.ts';
 import type { Membership } from '../../../seeds/joiner/membership.ts';
-import { MEMBERSHIP_FILE, decodeMembership, encodeMembership } from '../../../seeds/joiner/membership_file.ts';
+import {
+  LEFT_SUFFIX,
+  MEMBERSHIP_FILE,
+  decodeMembership,
+  encodeMembership,
+} from '../../../seeds/joiner/membership_file.ts';
 import { readWholeFile, replaceFile, surelyExists } from '../../../log/atomic_file.ts';
 import { DiskError } from '../../../port/disk.ts';
 import { newUuid } from '../../../log-dirs/format_directory.ts';
@@ -9,8 +14,6 @@ import type { StoragePorts } from '../../../log-dirs/storage_ports.ts';
 
 /** Holds the id of the metadata directory during a join, so that the cluster recognizes the node after a crash. */
 export const DIRECTORY_ID_FILE = 'millrace-joining';
-/** Appended to the name of the membership file when the node has been decommissioned. */
-const LEFT_SUFFIX = '.left';
 
 export function membershipPath({ storage }: NodeConfig): string {
   return `${storage.metadataDirectory}/${MEMBERSHIP_FILE}`;
@@ -25,7 +28,7 @@ export function readMembership({ disk, kernels }: StoragePorts, config: NodeConf
   if (!surelyExists(disk, path + LEFT_SUFFIX)) return null;
   return (
     `This node has left its cluster, as ${path}${LEFT_SUFFIX} says. To let it join again as a new node, remove its log ` +
-    'directories.'
+    "directories, or let 'millrace reuse' set their files aside."
   );
 }
 
