@@ -1,14 +1,19 @@
 import type { Command } from 'commander';
+import { addClientOptions, clientOptionsOf, type ParsedClientOptions } from '../common/client_arguments.ts';
 import { exitWithTwo } from '../common/commander_errors.ts';
 import type { Commands } from '../common/entry.ts';
-import { resetAdministrator, showAuthority, type SecureOptions } from './secure_commands.ts';
+import { setPasswordsFrom } from './passwords.ts';
+import { deriveAuthority, resetAdministrator, showAuthority, type SecureOptions } from './secure_commands.ts';
 
 /** @public The command line loads this file by its path. */
 export const commands: Commands = {
   ca(command, { output, surroundings, end }) {
     addOptions(command.exitOverride(exitWithTwo).command('show'))
       .description('print the certificate that clients must trust, in PEM')
-      .action((options: SecureOptions) => end(showAuthority(options, surroundings(), output)));
+      .option('--from-secret', 'derive it from millrace.cluster.secret, on a machine without a node')
+      .action(async (options: SecureOptions & { readonly fromSecret?: boolean }) =>
+        end(await (options.fromSecret === true ? deriveAuthority : showAuthority)(options, surroundings(), output)),
+      );
   },
 
   admin(command, { output, surroundings, end }) {
@@ -16,6 +21,12 @@ export const commands: Commands = {
       .description('give the user admin a new password and print it; run it on the machine of a node')
       .option('-b, --bootstrap-server <host:port,...>', 'brokers to ask (default: listeners in --config)')
       .action(async (options: SecureOptions) => end(await resetAdministrator(options, surroundings(), output)));
+    addClientOptions(command.command('set-passwords'))
+      .description('create SCRAM users, or change their passwords; other users stay')
+      .argument('<directory>', 'has a file for each user, with its name, that contains its password')
+      .action(async (directory: string, options: ParsedClientOptions) =>
+        end(await setPasswordsFrom(directory, clientOptionsOf(options), output)),
+      );
   },
 };
 

@@ -1,30 +1,21 @@
 import { visibleText } from '../../base/visible_text.ts';
 import type { Link } from '../../client/link.ts';
-import { addressText } from '../../config/address.ts';
 import { ADMINISTRATOR, NODE_MECHANISM } from '../../config/secure_config.ts';
 import { metadataDirectoryOf } from '../../config/secure_option.ts';
-import { createDigests } from '../../platform/digests.ts';
 import { createEntropy } from '../../platform/entropy.ts';
 import { pinOf } from '../../platform/tls/chains.ts';
 import { certificatesIn, type CertificateFiles } from '../../platform/tls/node_credentials.ts';
-import {
-  alterUserScramCredentialsRequest,
-  alterUserScramCredentialsResponse,
-} from '../../protocol/schema/51_alter_user_scram_credentials.ts';
 import { certificateFilesIn } from '../../secure/certificate_files.ts';
 import { externalClient } from '../../security/sasl/external.ts';
-import { newPassword, saltAnew } from '../../security/scram_credential.ts';
-import type { ClientSettings } from '../common/client_settings.ts';
-import { commandPorts } from '../common/command_ports.ts';
+import { newPassword } from '../../security/scram_credential.ts';
 import { FAILED, printResult } from '../common/command_result.ts';
-import { Connection } from '../common/connection.ts';
-import { NoResponse } from '../common/no_response.ts';
 import type { Output } from '../common/output.ts';
 import { startOptionsOf } from '../common/start_arguments.ts';
 import { loadConfig, type Surroundings } from '../common/start_options.ts';
+import { setPasswords } from './passwords.ts';
 import { writtenServersOf } from './written_servers.ts';
 
-/** The options of both commands, as commander returns them. */
+/** The options of `ca show` and `admin reset`, as commander returns them. */
 export interface SecureOptions {
   readonly config?: string;
   readonly dataDir?: string;
@@ -39,7 +30,26 @@ export function showAuthority(options: SecureOptions, surroundings: Surroundings
     output.complain(`millrace: ${visibleText(files)}\n`);
     return FAILED;
   }
-  const { trusted } = files.read()!;
+  return printAuthority(files.read()!.trusted, options, output);
+}
+
+/** Executes `millrace ca show --from-secret`, which needs no node. Returns the exit code. */
+export async function deriveAuthority(
+  options: SecureOptions,
+  surroundings: Surroundings,
+  output: Output,
+): Promise<number> {
+  const resolved = loadConfig(startOptionsOf(options), surroundings);
+  const secrets = typeof resolved === 'string' ? [] : SECRETS.map((key) => resolved.values.textOrNull(key));
+  if (typeof secrets[0] !== 'string') {
+    output.complain(`millrace: ${typeof resolved === 'string' ? visibleText(resolved) : NO_SECRET}\n`);
+    return FAILED;
+  }
+  const { clusterAuthority } = await import('../../platform/tls/cluster_authority.ts');
+  return printAuthority((await clusterAuthority(secrets.filter((one) => one !== null))).trusted, options, output);
+}
+
+function printAuthority(trusted: string, options: SecureOptions, output: Output): number {
   const authorities = certificatesIn(trusted).map((one) => ({
     certificate: String(one),
     pin: pinOf(one),
@@ -62,36 +72,10 @@ export function resetAdministrator(
     if (typeof files === 'string') return files;
     if (servers === null) return NO_ADDRESS;
     const password = newPassword(createEntropy());
-    const problem = await setPassword({ ...settings, link: linkOfNode(files) }, password);
+    const problem = await setPasswords({ ...settings, link: linkOfNode(files) }, new Map([[ADMINISTRATOR, password]]));
     const note = `This is the new password of the user ${ADMINISTRATOR}. It is not shown again.\n`;
     return problem ?? { text: `${password}\n`, note, facts: { user: ADMINISTRATOR, password }, exitCode: 0 };
   });
-}
-
-/** Returns why the password is not set, or null. */
-async function setPassword(settings: ClientSettings, password: string): Promise<string | null> {
-  using opened = new DisposableStack();
-  const problems: string[] = [];
-  for (const server of settings.servers) {
-    const connection = await Connection.open(server, settings, opened);
-    const problem = connection instanceof NoResponse ? connection.bareReason : await alterUser(connection, password);
-    if (problem === null) return null;
-    problems.push(`${addressText(server)} ${problem}`);
-  }
-  return `${problems.join('; ')} (--bootstrap-server must name a listener for clients of this cluster)`;
-}
-
-async function alterUser(connection: Connection, password: string): Promise<string | null> {
-  const ports = { digests: createDigests(), entropy: createEntropy(), kernels: commandPorts().kernels };
-  // A request can change only one credential of a user.
-  for (const { mechanism, ...salted } of saltAnew(ports, password)) {
-    const upsertions = [{ name: ADMINISTRATOR, mechanism: mechanism.type, ...salted }];
-    const response = await connection.ask(ALTER_USERS, () => ({ deletions: [], upsertions }));
-    if (response instanceof NoResponse) return response.bareReason;
-    const failed = response.results.find(({ errorCode }) => errorCode !== 0);
-    if (failed !== undefined) return `says: ${failed.errorMessage ?? `error ${failed.errorCode}`}`;
-  }
-  return null;
 }
 
 function linkOfNode({ nodePath, authorityPath }: CertificateFiles): Link {
@@ -124,4 +108,5 @@ function filesOf(options: SecureOptions, surroundings: Surroundings): Certificat
 
 const NO_ADDRESS =
   'the address of the node is not known. Add --bootstrap-server HOST:PORT, or --config with a file that sets listeners.';
-const ALTER_USERS = { request: alterUserScramCredentialsRequest, response: alterUserScramCredentialsResponse };
+const SECRETS = ['millrace.cluster.secret', 'millrace.cluster.second.secret'] as const;
+const NO_SECRET = '--from-secret needs MILLRACE_CLUSTER_SECRET, or millrace.cluster.secret in the file of --config';

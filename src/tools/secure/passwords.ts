@@ -1,0 +1,84 @@
+import { readdirSync } from 'node:fs';
+import { visibleText } from '../../base/visible_text.ts';
+import { addressText } from '../../config/address.ts';
+import { createDigests } from '../../platform/digests.ts';
+import { createEntropy } from '../../platform/entropy.ts';
+import {
+  alterUserScramCredentialsRequest,
+  alterUserScramCredentialsResponse,
+} from '../../protocol/schema/51_alter_user_scram_credentials.ts';
+import { saltAnew } from '../../security/scram_credential.ts';
+import type { ClientOptions } from '../common/client_arguments.ts';
+import type { ClientSettings } from '../common/client_settings.ts';
+import { commandPorts } from '../common/command_ports.ts';
+import { printResult } from '../common/command_result.ts';
+import { Connection } from '../common/connection.ts';
+import { NoResponse } from '../common/no_response.ts';
+import type { Output } from '../common/output.ts';
+import { readTextFile } from '../common/text_file.ts';
+
+/** Passwords by the names of their users. */
+type Passwords = ReadonlyMap<string, string>;
+
+/** Executes `millrace admin set-passwords`. Returns the exit code. */
+export function setPasswordsFrom(directory: string, client: ClientOptions, output: Output): Promise<number> {
+  return printResult(client, output, async (settings) => {
+    const passwords = readPasswords(directory);
+    if (typeof passwords === 'string') return passwords;
+    const users = [...passwords.keys()];
+    const text = users.map((user) => `The password of ${visibleText(user)} is set.\n`).join('');
+    return (await setPasswords(settings, passwords)) ?? { text, note: '', facts: { users }, exitCode: 0 };
+  });
+}
+
+/**
+ * Reads a directory as Kubernetes and Docker make it of secrets. Names that begin with a dot are theirs, and no users. The end of
+ * the last line is no part of a password. Returns an error message unless all files can be used.
+ */
+export function readPasswords(directory: string): Passwords | string {
+  let names: string[];
+  try {
+    names = readdirSync(directory).filter((name) => !name.startsWith('.'));
+  } catch (error) {
+    return `Cannot read the directory ${directory}: ${(error as NodeJS.ErrnoException).code}`;
+  }
+  const passwords = new Map<string, string>();
+  for (const name of names.toSorted()) {
+    const file = readTextFile(`${directory}/${name}`);
+    if (typeof file === 'string') return file;
+    const password = file.text.replace(/\r?\n$/, '');
+    if (!/^[^\r\n]+$/.test(password)) return `${file.path} must contain a password, on one line`;
+    passwords.set(name, password);
+  }
+  return passwords.size > 0 ? passwords : `${directory} has no files. Each user needs one, with its password.`;
+}
+
+/** Sets passwords for all SCRAM mechanisms, at the first server that can. Returns why they are not all set, or null. */
+export async function setPasswords(settings: ClientSettings, passwords: Passwords): Promise<string | null> {
+  using opened = new DisposableStack();
+  const problems: string[] = [];
+  for (const server of settings.servers) {
+    const connection = await Connection.open(server, settings, opened);
+    const problem = connection instanceof NoResponse ? connection.bareReason : await alterUsers(connection, passwords);
+    if (problem === null) return null;
+    problems.push(`${addressText(server)} ${problem}`);
+  }
+  return `${problems.join('; ')} (--bootstrap-server must name a listener for clients of this cluster)`;
+}
+
+async function alterUsers(connection: Connection, passwords: Passwords): Promise<string | null> {
+  const ports = { digests: createDigests(), entropy: createEntropy(), kernels: commandPorts().kernels };
+  for (const [name, password] of passwords) {
+    // A request can change only one credential of a user.
+    for (const { mechanism, ...salted } of saltAnew(ports, password)) {
+      const upsertions = [{ name, mechanism: mechanism.type, ...salted }];
+      const response = await connection.ask(ALTER_USERS, () => ({ deletions: [], upsertions }));
+      if (response instanceof NoResponse) return response.bareReason;
+      const failed = response.results.find(({ errorCode }) => errorCode !== 0);
+      if (failed !== undefined) return `says of ${name}: ${failed.errorMessage ?? `error ${failed.errorCode}`}`;
+    }
+  }
+  return null;
+}
+
+const ALTER_USERS = { request: alterUserScramCredentialsRequest, response: alterUserScramCredentialsResponse };
