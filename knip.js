@@ -18,6 +18,7 @@ export default {
     'bench/micro/{arena,image,protocol,ring,start}.ts',
     'test/**/*.test.ts',
     'test/api/record_denials.ts',
+    'test/clients/kubernetes/pod_names.cjs',
   ],
   includeEntryExports: true,
   project: ['{src,workers}/**/*.{ts,cjs}!', '{bench,test}/**/*.{ts,cjs}', 'packaging/*.cjs'],

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { clientsDirectory } from '../processes/kafka_release.ts';
 
-type Name = 'prometheus' | 'promtool' | 'helm' | 'etcd' | 'kube-apiserver';
+type Name = 'prometheus' | 'promtool' | 'helm' | 'etcd' | 'kube-apiserver' | 'kube-controller-manager';
 
 /** Returns the path of a program, and the value for `{ skip }`: the reason to skip, or false. */
 export function operationsProgram(name: Name): { readonly path: string; readonly skip: string | false } {

@@ -1,0 +1,28 @@
+{{- $name := include "millrace.name" . -}}
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  {{- include "millrace.metadata" (list . "") | nindent 2 }}
+automountServiceAccountToken: false
+{{- if .Values.rack.nodeLabel }}
+{{- $role := printf "%s:%s:rack" .Release.Namespace $name }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: {{ quote $role }}
+  labels:
+    {{- include "millrace.labels" . | nindent 4 }}
+rules:
+  - { apiGroups: [""], resources: [nodes], verbs: [get] }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: {{ quote $role }}
+  labels:
+    {{- include "millrace.labels" . | nindent 4 }}
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ quote $role }} }
+subjects:
+  - { kind: ServiceAccount, name: {{ $name }}, namespace: {{ quote .Release.Namespace }} }
+{{- end }}

@@ -1,0 +1,36 @@
+{{- /* Refuses values that do not fit together. values.schema.json checks each by itself. */ -}}
+{{- $security := .Values.security -}}
+{{- $external := .Values.external -}}
+{{- if not .Values.image.repository -}}
+  {{- fail "image.repository is empty; build the image of deploy/container, push it, and name it here" -}}
+{{- end -}}
+{{- if lt (int .Values.replicas) (int .Values.seeds) -}}
+  {{- fail (printf "replicas is %d, but the cluster needs its %d seeds; for a new, smaller cluster lower seeds too" (int .Values.replicas) (int .Values.seeds)) -}}
+{{- end -}}
+{{- if ne (len (uniq (values .Values.ports))) 4 -}}
+  {{- fail "two of the ports are the same" -}}
+{{- end -}}
+{{- if ne (eq $security.mode "certificates") (not (empty $security.tls.secretName)) -}}
+  {{- fail "security.tls.secretName and security.mode=certificates need each other" -}}
+{{- end -}}
+{{- if eq $security.mode "none" -}}
+  {{- if or $security.usersSecret $security.superUsers -}}
+    {{- fail "security.usersSecret and security.superUsers protect nothing with security.mode=none" -}}
+  {{- end -}}
+  {{- if and $external.type (not $external.allowPlaintext) -}}
+    {{- fail "external.type opens a cluster without logins to the outside; set security.mode, or external.allowPlaintext=true" -}}
+  {{- end -}}
+{{- else if and .Values.metrics.serviceMonitor.enabled (not .Values.metrics.publicNames) (not .Values.metrics.serviceMonitor.basicAuthSecret) -}}
+  {{- fail "in a cluster with logins, the ServiceMonitor needs metrics.serviceMonitor.basicAuthSecret or metrics.publicNames=true to see topics and groups" -}}
+{{- end -}}
+{{- if and (eq $external.type "LoadBalancer") (not (contains "{ordinal}" $external.host)) -}}
+  {{- fail "with LoadBalancer, external.host must give each pod a name, such as kafka-{ordinal}.example.com" -}}
+{{- end -}}
+{{- $running := lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-config" (include "millrace.name" .)) -}}
+{{- $runningMode := dig "data" "security-mode" $security.mode $running -}}
+{{- if ne $runningMode $security.mode -}}
+  {{- $pods := dig "status" "replicas" 0 (lookup "apps/v1" "StatefulSet" .Release.Namespace (include "millrace.name" .)) -}}
+  {{- if or (ne $runningMode "none") (ne $security.mode "secure") (gt (int $pods) 0) -}}
+    {{- fail (printf "the cluster runs with security.mode=%s; the only change is from none to secure, while the StatefulSet is scaled to 0" $runningMode) -}}
+  {{- end -}}
+{{- end -}}

@@ -1,0 +1,103 @@
+/** What the chart makes of its values, without a cluster. */
+import { deepEqual, equal, match, notEqual, ok } from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { parse, parseAllDocuments } from 'yaml';
+import { readProperties } from '../../src/config/properties.ts';
+import { run, scratchDirectory } from '../cli/run_command.ts';
+import { readText } from '../project/source_files.ts';
+import { CHART, runHelm } from './kubernetes/control_plane.ts';
+import { operationsProgram } from './operations_programs.ts';
+
+const options = { skip: operationsProgram('helm').skip };
+const directory = scratchDirectory();
+
+interface Rendered {
+  readonly kind: string;
+  readonly metadata: { readonly name: string; readonly annotations: Readonly<Record<string, string>> };
+  readonly data: Readonly<Record<string, string>>;
+  readonly spec: Readonly<Record<string, unknown>>;
+}
+
+function template(values: object, chart = CHART): ReturnType<typeof runHelm> {
+  return runHelm(directory, ['template', 'millrace', chart], { image: { repository: 'millrace' }, ...values });
+}
+
+async function render(values: object, chart = CHART): Promise<(kind: string, name?: string) => Rendered> {
+  const { code, output } = await template(values, chart);
+  equal(code, 0, output);
+  const all = parseAllDocuments(output).map((document) => document.toJS() as Rendered | null);
+  return (kind, name = 'millrace') => all.find((one) => one?.kind === kind && one.metadata.name === name)!;
+}
+
+test('neither the pods nor their seeds depend on the number of replicas', options, async () => {
+  const external = { type: 'LoadBalancer', host: 'k{ordinal}.test', annotations: { dns: 'k{ordinal}.test' } };
+  const values = { external, security: { mode: 'secure' } };
+  const [three, twelve] = await Promise.all([render(values), render({ ...values, replicas: 12 })]);
+  deepEqual(twelve('StatefulSet').spec, { ...three('StatefulSet').spec, replicas: 12 });
+  const [small, large] = [three, twelve].map((find) => find('ConfigMap', 'millrace-config').data['server.properties']);
+  equal(large, small);
+  deepEqual(twelve('Service', 'millrace-11').metadata.annotations, { dns: 'k11.test' });
+  equal(three('Service', 'millrace-pods').spec['publishNotReadyAddresses'], true);
+});
+
+test('configs arrive in the start file as they were written', options, async () => {
+  const config = { 'log.segment.bytes': 1_000_000_000, 'a.list': ['x', 'y'], 'a.flag': false, 'a.text': 'b\\c\nd=e' };
+  const text = (await render({ config }))('ConfigMap', 'millrace-config').data['server.properties']!;
+  const read = readProperties(text, 'server.properties');
+  ok('entries' in read);
+  deepEqual(
+    Object.keys(config).map((key) => read.entries.find(({ name }) => name === key)?.text),
+    ['1000000000', 'x,y', 'false', 'b\\c\nd=e'],
+  );
+});
+
+test('a node accepts the start file with which it listens on all addresses', options, async () => {
+  const path = join(directory, 'server.properties');
+  writeFileSync(path, (await render({}))('ConfigMap', 'millrace-config').data['server.properties']!);
+  const environment = {
+    BIND_ADDRESS: '',
+    POD_HOST: 'pod',
+    MILLRACE_HTTP_LISTENER: ':9404',
+    MILLRACE_CLUSTER_SECRET: 's',
+  };
+  const { request, complained } = await run(['config', 'show', '--config', path], environment);
+  deepEqual(request, { kind: 'end', exitCode: 0 }, complained);
+});
+
+test('the packed chart has the dashboard, and the alert rules for its own job', options, async () => {
+  equal((await runHelm(directory, ['package', CHART, '--destination', directory])).code, 0);
+  const { version, appVersion } = parse(readText('deploy/helm/millrace/Chart.yaml')) as Record<string, string>;
+  equal(appVersion, (JSON.parse(readText('package.json')) as { version: string }).version);
+  const metrics = { rules: { enabled: true }, dashboard: { enabled: true } };
+  const find = await render({ metrics, fullnameOverride: 'bus' }, join(directory, `millrace-${version}.tgz`));
+  equal(find('ConfigMap', 'bus-dashboard').data['millrace.json'], readText('deploy/monitoring/dashboard.json'));
+  const rules = readText('deploy/monitoring/alerts.yaml');
+  const own = rules.replaceAll('job="millrace"', 'job="bus", namespace="streams"');
+  notEqual(own, rules);
+  deepEqual(find('PrometheusRule', 'bus').spec, parse(own));
+});
+
+test('values that cannot work are refused, with the reason', options, async () => {
+  const secure = { security: { mode: 'secure' } };
+  const refusals: readonly (readonly [object, RegExp])[] = [
+    [{ image: { repository: '' } }, /image.repository is empty/],
+    [{ replicas: 2 }, /needs its 3 seeds/],
+    [{ replicaCount: 5 }, /replicaCount/],
+    [{ ports: { http: 9092 } }, /ports are the same/],
+    [{ config: { listeners: 'x' } }, /config has listeners, which the chart decides/],
+    [{ config: { 'node.id': 1 } }, /config has node.id/],
+    [{ security: { mode: 'certificates' } }, /need each other/],
+    [{ security: { tls: { secretName: 'tls' } } }, /need each other/],
+    [{ security: { usersSecret: 'users' } }, /protect nothing/],
+    [{ external: { type: 'NodePort' } }, /without logins to the outside/],
+    [{ ...secure, external: { type: 'LoadBalancer', host: 'one.test' } }, /give each pod a name/],
+    [{ ...secure, metrics: { serviceMonitor: { enabled: true } } }, /basicAuthSecret/],
+  ];
+  for (const [values, reason] of refusals) {
+    const { code, output } = await template(values);
+    match(output, reason);
+    equal(code, 1);
+  }
+});
