@@ -136,8 +136,9 @@ test('the chart', { timeout: 3 * hangLimitMs, skip: skipOnKafka || skipWithoutKu
   const inside = clientOf([`kafka.${NAMESPACE}.svc:${ports.client}`], route, ca, 'admin', secret['admin-password']!);
   const describe = () => administer(inside, (admin) => admin.describeCluster());
   const idsOf = async (count: number): Promise<number[]> => {
-    await waitFor(async () => (await describe()).brokers.length === count);
-    return (await describe()).brokers.map(({ nodeId }) => nodeId).toSorted((a, b) => a - b);
+    let ids: number[] = [];
+    await waitFor(async () => (ids = (await describe()).brokers.map(({ nodeId }) => nodeId)).length === count);
+    return ids.toSorted((a, b) => a - b);
   };
   const { clusterId } = await describe();
   const outside = [0, 1, 2].map((ordinal) => `outside.test:${FIRST_NODE_PORT + ordinal}`);
