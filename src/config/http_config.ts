@@ -15,6 +15,8 @@ export interface HttpConfig {
   readonly isSecured: boolean;
   /** `millrace.http.public.names.enable` */
   readonly hasPublicNames: boolean;
+  /** `millrace.http.lag.interval.ms` */
+  readonly lagIntervalMs: number;
   /** `millrace.http.remote.enable` */
   readonly servesRemoteClients: boolean;
 }
@@ -48,6 +50,7 @@ export function readHttpConfig(values: ConfigValues, node: Surroundings | null, 
     tls,
     isSecured,
     hasPublicNames: values.boolean('millrace.http.public.names.enable'),
+    lagIntervalMs: values.number('millrace.http.lag.interval.ms'),
     servesRemoteClients: values.boolean('millrace.http.remote.enable'),
   };
 }

@@ -16,6 +16,7 @@ export const MILLRACE_KEYS = [
   ['millrace.flush.policy', 'STRING', 'never', oneOf('never', 'interval', 'acknowledged'), 'HIGH', 'read-only'],
   ['millrace.frame.idle.ms', 'LONG', '10000', atLeast(1), 'LOW', 'read-only'],
   ['millrace.groups.bytes.max', 'LONG', null, between(1_048_576, 8_589_934_592), 'MEDIUM', 'read-only'],
+  ['millrace.http.lag.interval.ms', 'LONG', '5000', between(100, 300_000), 'LOW', 'read-only'],
   ['millrace.http.listener', 'STRING', '127.0.0.1:9404', ANY, 'MEDIUM', 'read-only'],
   ['millrace.http.public.names.enable', 'BOOLEAN', 'false', ANY, 'MEDIUM', 'read-only'],
   ['millrace.http.remote.enable', 'BOOLEAN', 'false', ANY, 'LOW', 'read-only'],
@@ -68,6 +69,8 @@ export const MILLRACE_EFFECTS: Readonly<Record<(typeof MILLRACE_KEYS)[number][0]
     'If less than 4 KiB per second of an incomplete request arrive for this time, its connection is closed.',
   'millrace.groups.bytes.max':
     'Memory of each shard for consumer groups and their offsets. Beyond it new groups are refused, and existing ones go on. The default is 512 MiB, or less on a machine with little memory.',
+  'millrace.http.lag.interval.ms':
+    'The pause between two measurements of consumer lag, groups and transactions. They are made only while somebody scrapes.',
   'millrace.http.listener':
     'Address (host:port) at which the node serves its metrics and health. Empty: none. If the default port is taken, the node runs without it.',
   'millrace.http.public.names.enable':

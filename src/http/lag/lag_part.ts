@@ -10,7 +10,7 @@ import { Rounds } from './rounds.ts';
 /** The metrics of groups, their lag, and transactions. The first scrape starts the rounds, and has none of them. */
 export function lagPart(host: HttpHost): HttpPart {
   const { clock, log } = host;
-  const intervalMs = 5000;
+  const intervalMs = host.config.http.lagIntervalMs;
   let sampler: (() => Promise<Sample>) | undefined;
   const take = async (): Promise<Sample> => {
     sampler ??= (await import('./node_sampler.ts')).nodeSampler(host, host.node!);
