@@ -44,6 +44,14 @@ async function settingsOf(controller: string, httpPort: number) {
   };
 }
 
+/** A node listens before its cluster lists it. */
+async function idOnceListed(client: WireClient, port: number): Promise<number> {
+  for (; ; await sleep(25)) {
+    const listed = (await client.metadata([])).brokers.find((broker) => broker.port === port);
+    if (listed !== undefined) return listed.nodeId;
+  }
+}
+
 async function scrape(port: number): Promise<Map<string, number>> {
   const lines = (await (await fetch(`http://127.0.0.1:${port}/metrics`)).text()).split('\n');
   return new Map(
@@ -79,7 +87,7 @@ test(
       const { port } = await nodes.start(index, await settingsOf(controller, httpPort));
       const client = clients.use(await WireClient.connect(port));
       const ask = askPatiently(client, [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.NOT_LEADER_OR_FOLLOWER]);
-      const id = (await client.metadata([])).brokers.find((broker) => broker.port === port)!.nodeId;
+      const id = await idOnceListed(client, port);
       started.push({ index, httpPort, client, ask, id });
       // The first node is alone, so it becomes the coordinator.
       if (index === 0) for (const keyType of [0, 1]) await ask(FIND, 4, { keyType, coordinatorKeys: [GROUP] });
