@@ -103,6 +103,7 @@ export function buildNodeConfig(
     rack: values.textOrNull('broker.rack'),
     shards,
     startTimeoutMs: values.number('millrace.start.timeout.ms'),
+    watchdogExitMs: values.number('millrace.watchdog.exit.ms') || Infinity,
     hasFastPaths: values.boolean('millrace.fast.paths.enable'),
     listeners: set.listeners,
     interBrokerListener: set.interBrokerListener,

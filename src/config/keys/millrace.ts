@@ -39,6 +39,7 @@ export const MILLRACE_KEYS = [
   ['millrace.ssl.allowed.directories', 'LIST', '', ANY, 'LOW', 'read-only'],
   ['millrace.start.timeout.ms', 'LONG', '60000', atLeast(1), 'LOW', 'read-only'],
   ['millrace.transactions.bytes.max', 'LONG', null, between(1_048_576, 8_589_934_592), 'MEDIUM', 'read-only'],
+  ['millrace.watchdog.exit.ms', 'LONG', '0', atLeast(0), 'LOW', 'read-only'],
 ] as const satisfies readonly BrokerRow[];
 
 export const MILLRACE_EFFECTS: Readonly<Record<(typeof MILLRACE_KEYS)[number][0], string>> = {
@@ -110,4 +111,6 @@ export const MILLRACE_EFFECTS: Readonly<Record<(typeof MILLRACE_KEYS)[number][0]
     'The start fails after this time without progress, that is, if no log and no listener has been opened.',
   'millrace.transactions.bytes.max':
     'Memory of each shard for transactional ids and the partitions of their transactions. Beyond it new ids are refused. The default is 128 MiB, or less on a machine with little memory.',
+  'millrace.watchdog.exit.ms':
+    'The node ends when one of its threads has taken no turn for this time although it has work, but not before one second. 0: never.',
 };

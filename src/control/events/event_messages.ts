@@ -1,7 +1,7 @@
 import type { Subject } from '../../port/mailbox.ts';
 
 export const EVENT_KINDS = ['leader', 'isr', 'epoch', 'member', 'directory'] as const;
-export type EventKind = (typeof EVENT_KINDS)[number];
+type EventKind = (typeof EVENT_KINDS)[number];
 
 /** A change that this node has seen. */
 export interface Change {

@@ -57,7 +57,7 @@ export class NodeHealth {
         return isExcused || (stages.stage === 'asleep' && doorbell.isAsleep(shard)) ? null : stages.turn;
       },
       log,
-      exitMs: Infinity,
+      exitMs: config.watchdogExitMs,
       exit: node.exit,
     });
     mailbox.receive(ASK_HEALTH, () => this.#asked());

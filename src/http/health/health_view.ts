@@ -18,7 +18,7 @@ import { StopFlag } from '../../shared-memory/stop_flag.ts';
 
 /** The part of `HttpHost` that the simulation has too. */
 export interface HealthHost {
-  readonly config: Pick<NodeConfig, 'joining'>;
+  readonly config: Pick<NodeConfig, 'joining' | 'watchdogExitMs'>;
   readonly clock: Clock;
   readonly log: Log;
   readonly mailboxes: readonly Mailbox[];
@@ -90,13 +90,13 @@ export class HealthView {
   }
 
   #watchControl(shared: Pick<SharedMemory, 'stages' | 'stop'>): Watchdog {
-    const { clock, log, mailboxes, killProcess } = this.#host;
+    const { config, clock, log, mailboxes, killProcess } = this.#host;
     return new Watchdog({
       threads: [0],
       stages: new StageReader(shared.stages),
       progressOf: () => (this.report.phase === 'stopping' ? null : this.#reports),
       log,
-      exitMs: Infinity,
+      exitMs: config.watchdogExitMs,
       exit: (message) => {
         new StopFlag(shared.stop).raise();
         log.error(message);

@@ -32,7 +32,7 @@ function served() {
     },
   };
   const host: HealthHost = {
-    config: { joining: null },
+    config: { joining: null, watchdogExitMs: Infinity },
     clock: new SimClock(new SimThread(world, 'http'), new WallTime(world)),
     log: new SimLog(world, 'http'),
     mailboxes: [mailbox],

@@ -100,3 +100,26 @@ test('O1, O4: after a crash of all nodes, each is alive while it waits, and a ma
   assert.equal(first.roll().isOk, false);
   scenario.finish();
 });
+
+test('the watchdog ends a node whose shard or control is stuck, but not one that was paused as a whole', () => {
+  const { scenario, all, whole } = observed({ lines: ['millrace.watchdog.exit.ms=3000'] });
+  using _ = scenario;
+  const [{ node }] = all as [SimHealth];
+  const blamed = (): unknown[] =>
+    node.log.lines
+      .filter(({ message }) => message.startsWith('a thread has work'))
+      .map(({ fields }) => fields['thread']);
+  node.pause(5000);
+  scenario.world.runFor(7000);
+  assert.deepEqual([blamed(), node.exits], [[], []]);
+  assert.ok(all[0]!.view.pausedMs >= 5000);
+  for (const thread of [1, 0]) {
+    node.process!.threads.find(({ number }) => number === thread)!.stall(60_000);
+    scenario.until('the node ends', () => node.state === 'down', 10_000);
+    node.start();
+    whole();
+  }
+  assert.deepEqual(blamed(), ['shard 1', 'control']);
+  assert.match(node.exits[0]!.reason, /"shard 1" has taken no turn/);
+  scenario.finish();
+});
