@@ -16,12 +16,6 @@ export interface Label {
   readonly isPrivate?: boolean;
 }
 
-/** The metrics of one subject, and a section of the reference page. */
-export interface MetricSection {
-  readonly title: string;
-  readonly metrics: Readonly<Record<string, Metric>>;
-}
-
 const declaring =
   (type: Metric['type']) =>
   (name: string, help: string, ...labels: Label[]): Metric => ({ name, type, help, labels });

@@ -7,7 +7,7 @@ import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { gunzipSync } from 'node:zlib';
 import type { Cluster } from '../../src/index.ts';
-import { METRIC_SECTIONS } from '../../src/metrics/catalog.ts';
+import { METRIC_SECTIONS } from '../metrics/catalog.ts';
 import { Exposition } from '../../src/metrics/exposition.ts';
 import { eventLimitMs, hangLimitMs } from '../processes/hang_limit.ts';
 import { freePort } from '../processes/kafka_process.ts';

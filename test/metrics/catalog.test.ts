@@ -1,8 +1,8 @@
 import { deepEqual, equal, match } from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { METRIC_SECTIONS } from '../../src/metrics/catalog.ts';
-import type { Label, MetricSection } from '../../src/metrics/metric.ts';
+import type { Label } from '../../src/metrics/metric.ts';
+import { METRIC_SECTIONS, type MetricSection } from './catalog.ts';
 
 const page = new URL('../../docs/metrics.md', import.meta.url);
 const BEGIN = '<!-- metrics: begin -->\n';

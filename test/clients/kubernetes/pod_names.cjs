@@ -11,7 +11,8 @@ dns.promises.lookup = async (host, options) => {
   return options?.all ? [{ address, family: 4 }] : { address, family: 4 };
 };
 
-dns.lookup = (host, options, done = options) => {
+dns.lookup = (host, options, callback) => {
+  const done = typeof options === 'function' ? options : callback;
   dns.promises.lookup(host, options).then(
     (found) => process.nextTick(done, null, found.address ?? found, 4),
     (error) => process.nextTick(done, error),
