@@ -197,16 +197,23 @@ test(
     const others = [...directories.partitionsIn(0), ...directories.partitionsIn(2)];
     // Smaller than the broker's probe for free space. Otherwise the probe could fit where a record did not.
     const value = 'x'.repeat(200_000);
-    let errorCode: number = ErrorCode.none;
-    for (let count = 0; count < 100 && errorCode === ErrorCode.none; count++) {
-      errorCode = await written.produce(client, full, `${count} ${value}`);
-    }
-    assert.equal(errorCode, ErrorCode.kafkaStorageError);
+    let errorCode: number;
+    const fill = async (): Promise<number> => {
+      errorCode = ErrorCode.none;
+      for (let count = 0; count < 100 && errorCode === ErrorCode.none; count++) {
+        errorCode = await written.produce(client, full, `${count} ${value}`);
+      }
+      assert.equal(errorCode, ErrorCode.kafkaStorageError);
+      return written.produce(client, neighbour, 'small');
+    };
+    // On a busy machine the broker measures its disks. That file takes space for a moment, and can make a record fail early.
+    if ((await fill()) === ErrorCode.none) await broker.line(/a log directory has space again/);
+    assert.equal(await fill(), ErrorCode.kafkaStorageError);
     await broker.line(/a log directory is full/);
-    assert.equal(await written.produce(client, neighbour, 'small'), ErrorCode.kafkaStorageError);
     for (const partition of others) assert.equal(await written.produce(client, partition, value), ErrorCode.none);
     // Existing records can be read. Refused ones are not there.
     await written.check(client, full);
+    const linesWhileFull = broker.lines.length;
     rmSync(ballast);
     for (let partition = 0; partition < partitions; partition++) {
       // Retry, because the broker checks for free space only now and then.
@@ -217,7 +224,7 @@ test(
       assert.equal(errorCode, ErrorCode.none);
       await written.check(client, partition);
     }
-    await broker.line(/a log directory has space again/);
+    await broker.line(/a log directory has space again/, linesWhileFull);
     await broker.stop();
   },
 );
