@@ -83,6 +83,9 @@ test('values that cannot work are refused, with the reason', options, async () =
   const secure = { security: { mode: 'secure' } };
   const refusals: readonly (readonly [object, RegExp])[] = [
     [{ image: { repository: '' } }, /image.repository is empty/],
+    [{ image: { repository: 'registry.test:5000/millrace:1.0' } }, /move that to image.tag/],
+    [{ fullnameOverride: '1st' }, /1st cannot be the name of a Service/],
+    [{ security: { mode: 'secure', superUsers: ['User:bob'] } }, /write bob instead of User:bob/],
     [{ replicas: 2 }, /needs its 3 seeds/],
     [{ replicaCount: 5 }, /replicaCount/],
     [{ ports: { http: 9092 } }, /ports are the same/],
@@ -100,4 +103,6 @@ test('values that cannot work are refused, with the reason', options, async () =
     match(output, reason);
     equal(code, 1);
   }
+  const set = ['--set', 'image.repository=registry.test:5000/millrace,ports.http=9092'];
+  match((await runHelm(directory, ['template', 'millrace', CHART, ...set])).output, /ports are the same/);
 });

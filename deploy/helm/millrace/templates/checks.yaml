@@ -4,10 +4,17 @@
 {{- if not .Values.image.repository -}}
   {{- fail "image.repository is empty; build the image of deploy/container, push it, and name it here" -}}
 {{- end -}}
+{{- if regexMatch "[:@][^/]*$" .Values.image.repository -}}
+  {{- fail "image.repository ends with a tag or a digest; move that to image.tag, as TAG or TAG@sha256:DIGEST" -}}
+{{- end -}}
+{{- if not (regexMatch "^[a-z]([a-z0-9-]*[a-z0-9])?$" (include "millrace.name" .)) -}}
+  {{- fail (printf "%s cannot be the name of a Service; set fullnameOverride to a small letter, followed by small letters, digits and hyphens" (include "millrace.name" .)) -}}
+{{- end -}}
 {{- if lt (int .Values.replicas) (int .Values.seeds) -}}
   {{- fail (printf "replicas is %d, but the cluster needs its %d seeds; for a new, smaller cluster lower seeds too" (int .Values.replicas) (int .Values.seeds)) -}}
 {{- end -}}
-{{- if ne (len (uniq (values .Values.ports))) 4 -}}
+{{- /* A number from --set has another type than one from a file, so compare their texts. */ -}}
+{{- if ne (len (uniq (toStrings (values .Values.ports)))) 4 -}}
   {{- fail "two of the ports are the same" -}}
 {{- end -}}
 {{- if ne (eq $security.mode "certificates") (not (empty $security.tls.secretName)) -}}
@@ -22,6 +29,11 @@
   {{- end -}}
 {{- else if and .Values.metrics.serviceMonitor.enabled (not .Values.metrics.publicNames) (not .Values.metrics.serviceMonitor.basicAuthSecret) -}}
   {{- fail "in a cluster with logins, the ServiceMonitor needs metrics.serviceMonitor.basicAuthSecret or metrics.publicNames=true to see topics and groups" -}}
+{{- end -}}
+{{- range $security.superUsers -}}
+  {{- if hasPrefix "User:" . -}}
+    {{- fail (printf "security.superUsers takes the names of users; write %s instead of %s" (trimPrefix "User:" .) .) -}}
+  {{- end -}}
 {{- end -}}
 {{- if and (eq $external.type "LoadBalancer") (not (contains "{ordinal}" $external.host)) -}}
   {{- fail "with LoadBalancer, external.host must give each pod a name, such as kafka-{ordinal}.example.com" -}}
