@@ -67,7 +67,8 @@ async function ask(url: URL): Promise<Answer> {
   const { promise, resolve } = Promise.withResolvers<Answer>();
   const failed = (error: NodeJS.ErrnoException): void => {
     const why = signal.aborted ? `nothing came for ${RESPONSE_MS_MAX / 1000} s` : (error.code ?? error.message);
-    resolve({ isOk: false, reason: `no response from ${url.origin}: ${why}` });
+    const advice = ADVICE[why] ?? ADVICE[`${url.protocol} ${why}`];
+    resolve({ isOk: false, reason: `no response from ${url.origin}: ${why}${advice ? `; ${advice}` : ''}` });
   };
   const query = new URL(url);
   query.searchParams.set('format', 'json');
@@ -95,6 +96,15 @@ function answerOf(status: number | undefined, body: string, { origin }: URL): An
   return { isOk: false, reason: `${origin} responds with status ${status}, but not with the health of a node` };
 }
 
+const UNKNOWN_AUTHORITY = 'set NODE_EXTRA_CA_CERTS to a file with the authority of its certificate';
+/** By the code of the error. This command does not read the start file of the node, so it may ask in the wrong way. */
+const ADVICE: Readonly<Record<string, string>> = {
+  ECONNREFUSED: 'if the node runs, give its millrace.http.listener with --url',
+  'http: ECONNRESET': 'if the node has millrace.http.tls.enable, give --url with https',
+  'https: EPROTO': 'unless the node has millrace.http.tls.enable, give --url with http',
+  SELF_SIGNED_CERT_IN_CHAIN: UNKNOWN_AUTHORITY,
+  UNABLE_TO_VERIFY_LEAF_SIGNATURE: UNKNOWN_AUTHORITY,
+};
 const PAUSE_MS = 500;
 /** A node answers `--roll` within seven seconds. */
 const RESPONSE_MS_MAX = 10_000;

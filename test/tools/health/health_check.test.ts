@@ -34,17 +34,19 @@ test('only the yes of a node gives the exit code 0, and --wait asks until it com
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const check = async (wait = 0): Promise<[number, string]> => {
+  const check = async (wait = 0, asked = url): Promise<[number, string]> => {
     let text = '';
     const write = (more: string): void => void (text += more);
-    return [await checkHealth({ url, roll: true, wait }, {}, { say: write, complain: write }), text];
+    return [await checkHealth({ url: asked, roll: true, wait }, {}, { say: write, complain: write }), text];
   };
   try {
     assert.deepEqual(await check(), [1, `${url} responds with status 200, but not with the health of a node\n`]);
     assert.deepEqual(await check(), [1, 'not\\u{1b} yet\n']);
     assert.deepEqual(await check(600), [0, 'waiting: catching up\nready\n']);
+    assert.match((await check(0, url.replace('http', 'https')))[1], /EPROTO; .* give --url with http\n/);
     server.removeAllListeners('request').on('request', (request) => request.socket.destroy());
-    assert.deepEqual(await check(), [1, `no response from ${url}: ECONNRESET\n`]);
+    const advice = 'if the node has millrace.http.tls.enable, give --url with https';
+    assert.deepEqual(await check(), [1, `no response from ${url}: ECONNRESET; ${advice}\n`]);
   } finally {
     server.close();
   }
