@@ -274,12 +274,14 @@ function warnOfMissingListeners(
   for (const [normalisedName, setting] of listenerSettings) {
     const { listener, base, hasEffect } = readListenerKey(normalisedName)!;
     const names = /^(?:sasl|ssl)\./.test(base.name) ? [...own, ...ofOthers] : own;
-    if (isHttps && listener === HTTP_LISTENER.toLowerCase() && base.name.startsWith('ssl.')) continue;
+    const isForHttps = listener === HTTP_LISTENER.toLowerCase() && base.name.startsWith('ssl.');
+    if (isForHttps && isHttps) continue;
     if (!hasEffect || names.some((name) => name.toLowerCase() === listener)) continue;
     const variable = officialVariable(setting.origin.place);
-    findings.warnings.push(
-      `${setting.key.name} (${setting.origin.place}) has no effect, because its listener is not in listeners ` +
-        `(${values.list('listeners').join(', ')})${variable === null ? '' : `; set ${variable} instead`}`,
-    );
+    const why = isForHttps
+      ? 'millrace.http.tls.enable is not true'
+      : `its listener is not in listeners (${values.list('listeners').join(', ')})`;
+    const advice = variable === null ? '' : `; set ${variable} instead`;
+    findings.warnings.push(`${setting.key.name} (${setting.origin.place}) has no effect, because ${why}${advice}`);
   }
 }

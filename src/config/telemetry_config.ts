@@ -27,8 +27,12 @@ export interface OtlpConfig {
 export function readTelemetryConfig(values: ConfigValues, findings: Findings): TelemetryConfig {
   const pushBytes = values.number('telemetry.max.bytes');
   if (pushBytes > PUSH_BYTES_MAX) findings.warn(values, 'telemetry.max.bytes', `counts as ${PUSH_BYTES_MAX}`);
+  const offer = values.text('millrace.telemetry.offer') as TelemetryConfig['offer'];
+  if (offer === 'always' && values.text('millrace.http.listener') === '') {
+    findings.warn(values, 'millrace.telemetry.offer', 'has no effect, because millrace.http.listener is empty');
+  }
   return {
-    offer: values.text('millrace.telemetry.offer') as TelemetryConfig['offer'],
+    offer,
     pushBytesMax: Math.min(pushBytes, PUSH_BYTES_MAX),
     seriesMax: values.number('millrace.telemetry.series.max'),
     otlp: readOtlp(values, findings),

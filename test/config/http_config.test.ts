@@ -36,6 +36,7 @@ test('TLS needs a key store, and only the own key of HTTP makes it demand certif
   equal(authOf(`${SSL}\nlistener.name.http.ssl.client.auth=required`), 'required');
   equal(authOf('ssl.keystore.location=/a\nssl.client.auth=required'), 'none');
   deepEqual(resolveFile(`${https}\nlistener.name.http.ssl.keystore.location=/a`).warnings, []);
+  match(resolveFile('listener.name.http.ssl.keystore.location=/a').warnings.join(), /tls\.enable is not true$/);
 });
 
 test('client certificates are authentication, and TLS alone is none', () => {

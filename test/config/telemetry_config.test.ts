@@ -20,7 +20,10 @@ test('an endpoint is the base of an HTTP URL', () => {
   match(errorsOf(`${ENDPOINT}/v1/traces`), /must end before \/v1/);
 });
 
-test('an endpoint needs the HTTP thread', () => {
+test('an endpoint and pushes need the HTTP thread', () => {
+  const always = 'millrace.telemetry.offer=always';
+  deepEqual(resolveFile(always).warnings, []);
+  match(resolveFile(`${always}\nmillrace.http.listener=`).warnings.join(), /has no effect/);
   match(errorsOf(`${ENDPOINT}\nmillrace.http.listener=`), /must not be empty with millrace\.otlp\.endpoint/);
 });
 
