@@ -96,6 +96,15 @@ test('a broker beside its controller derives its listener, and reads mounted key
   deepEqual(await write(containers.address('broker', 7000), 1, { ssl }), [0, 'isolated']);
 });
 
+test('a command that the image lacks is refused with advice', async () => {
+  await using containers = await Containers.create({ single: { environment: {} } });
+  for (const command of ['config', '/opt/kafka/bin/missing.sh']) {
+    const program = containers.run('single', [command]);
+    equal((await program.end()).code, 127);
+    match(program.output, /has no program .* Put millrace before its commands/);
+  }
+});
+
 test('variables add to a mounted file and override it, also for other commands', async () => {
   const file = [
     'listener.security.protocol.map=LOGIN:SASL_PLAINTEXT',
