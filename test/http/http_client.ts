@@ -23,9 +23,10 @@ export async function connectTo(url: string): Promise<Socket> {
   return socket;
 }
 
-/** Returns all that arrives until the connection closes. */
+/** Returns all that arrives until the connection closes. One on which nothing has arrived can close before anybody reads. */
 export function restOf(socket: Socket): Promise<string> {
   let received = '';
+  if (socket.closed) return Promise.resolve(received);
   socket.on('data', (bytes: Buffer) => (received += bytes.toString('latin1')));
   return new Promise((resolve) => socket.once('close', () => resolve(received)).resume());
 }
