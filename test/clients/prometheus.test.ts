@@ -206,36 +206,32 @@ describe('Prometheus', { skip }, () => {
     });
   });
 
-  test(
-    'O2: a node that stops raises its alerts, and the others stay ready and take over its series',
-    limited,
-    async () => {
-      const { records } = await load.finish();
-      const alerts = (names: string): string => `count(ALERTS{alertname=~"Millrace(${names})"}) or vector(0)`;
-      const ofLoss = alerts('NodeDown|BrokerFenced|VoterMissing|UnderReplicated');
-      const whole = {
-        [alerts('NotScraped|NodeNotReady|NoController|PartitionsOffline|UnderMinIsr|NamesHidden')]: 0,
-        [alerts('NodeRestarting|UncleanElection|DiskFailed|ReplicasOffline|Coordinator.*|CertificateExpiring')]: 0,
-        [alerts('ConsumerBehind|ConsumerMissedRecords')]: 2,
-        'sum(kafka_topic_partitions{topic="orders"})': PARTITIONS,
-        'sum(kafka_topic_partition_current_offset{topic="orders"})': records,
-        'sum(kafka_consumergroup_current_offset{consumergroup="packers"})': records,
-      };
-      await become({ ...whole, [ofLoss]: 0, 'sum(millrace_node_ready)': 3 });
-      const controller = await cluster.waitForController();
-      await controller.stop();
-      await become({
-        ...whole,
-        [ofLoss]: 4,
-        'sum(millrace_node_ready)': 2,
-        'sum(kafka_cluster_partition_atminisr{topic="orders"})': PARTITIONS,
-      });
-      const others = targets.toSpliced(controller.id - 1, 1);
-      deepEqual(await statusesOf(others, '/readyz'), [200, 200]);
-      deepEqual(await statusesOf(others, '/readyz?roll=1'), [503, 503]);
-      await controller.start();
-      await become({ ...whole, [ofLoss]: 0, 'sum(millrace_node_ready)': 3 });
-      await eventually(async () => deepEqual(await statusesOf(targets, '/readyz?roll=1'), [200, 200, 200]));
-    },
-  );
+  test('a node that stops raises its alerts, and the others stay ready and take over its series', limited, async () => {
+    const { records } = await load.finish();
+    const alerts = (names: string): string => `count(ALERTS{alertname=~"Millrace(${names})"}) or vector(0)`;
+    const ofLoss = alerts('NodeDown|BrokerFenced|VoterMissing|UnderReplicated');
+    const whole = {
+      [alerts('NotScraped|NodeNotReady|NoController|PartitionsOffline|UnderMinIsr|NamesHidden')]: 0,
+      [alerts('NodeRestarting|UncleanElection|DiskFailed|ReplicasOffline|Coordinator.*|CertificateExpiring')]: 0,
+      [alerts('ConsumerBehind|ConsumerMissedRecords')]: 2,
+      'sum(kafka_topic_partitions{topic="orders"})': PARTITIONS,
+      'sum(kafka_topic_partition_current_offset{topic="orders"})': records,
+      'sum(kafka_consumergroup_current_offset{consumergroup="packers"})': records,
+    };
+    await become({ ...whole, [ofLoss]: 0, 'sum(millrace_node_ready)': 3 });
+    const controller = await cluster.waitForController();
+    await controller.stop();
+    await become({
+      ...whole,
+      [ofLoss]: 4,
+      'sum(millrace_node_ready)': 2,
+      'sum(kafka_cluster_partition_atminisr{topic="orders"})': PARTITIONS,
+    });
+    const others = targets.toSpliced(controller.id - 1, 1);
+    deepEqual(await statusesOf(others, '/readyz'), [200, 200]);
+    deepEqual(await statusesOf(others, '/readyz?roll=1'), [503, 503]);
+    await controller.start();
+    await become({ ...whole, [ofLoss]: 0, 'sum(millrace_node_ready)': 3 });
+    await eventually(async () => deepEqual(await statusesOf(targets, '/readyz?roll=1'), [200, 200, 200]));
+  });
 });

@@ -7,6 +7,7 @@ import { ErrorCode } from '../../src/protocol/errors.ts';
 import { createTopicsRequest, createTopicsResponse } from '../../src/protocol/schema/19_create_topics.ts';
 import { deleteRecordsRequest, deleteRecordsResponse } from '../../src/protocol/schema/21_delete_records.ts';
 import { createAclsRequest, createAclsResponse } from '../../src/protocol/schema/30_create_acls.ts';
+import { samplesOf } from '../metrics/samples.ts';
 import { skipOnKafka } from './broker_process.ts';
 import { eventLimitMs, hangLimitMs } from './hang_limit.ts';
 import { freePort } from './kafka_process.ts';
@@ -53,10 +54,7 @@ async function idOnceListed(client: WireClient, port: number): Promise<number> {
 }
 
 async function scrape(port: number): Promise<Map<string, number>> {
-  const lines = (await (await fetch(`http://127.0.0.1:${port}/metrics`)).text()).split('\n');
-  return new Map(
-    lines.map((line) => [line.slice(0, line.lastIndexOf(' ')), Number(line.slice(line.lastIndexOf(' ')))]),
-  );
+  return samplesOf(await (await fetch(`http://127.0.0.1:${port}/metrics`)).text());
 }
 
 /** Returns the lag in records, the lag in whole hours, and the removed offsets. */

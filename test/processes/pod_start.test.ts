@@ -12,7 +12,7 @@ import { WireClient } from './wire_client.ts';
 
 const options = { timeout: hangLimitMs, skip: skipOnKafka };
 
-test('O1: a node is alive but not ready for as long as its recovery takes', options, async (t) => {
+test('a node is alive but not ready for as long as its recovery takes', options, async (t) => {
   await using crashed = await BrokerProcess.start({ shards: 1 });
   using client = await WireClient.connect(crashed.port);
   await client.createTopic('orders');
@@ -50,7 +50,7 @@ test('O1: a node is alive but not ready for as long as its recovery takes', opti
   await until('/metrics', /^kafka_topic_partition_current_offset\{topic="orders",partition="0"\} 1$/m);
 });
 
-test('O6: a node starts beside Services named kafka and millrace, and takes nothing from them', options, async () => {
+test('a node starts beside Services named kafka and millrace, and takes nothing from them', options, async () => {
   const environment = Object.fromEntries(
     ['KAFKA', 'MILLRACE', 'MILLRACE_HTTP'].flatMap((service) => [
       [`${service}_SERVICE_HOST`, '127.0.0.1'],

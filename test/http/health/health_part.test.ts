@@ -51,7 +51,7 @@ function served() {
 
 const RUNNING = { phase: 'running', started: yes('started'), ready: yes('ready') } as const;
 
-test('O1: a silent control is alive during the recovery, and dead once the node runs', async () => {
+test('a silent control is alive during the recovery, and dead once the node runs', async () => {
   const { world, report, get } = served();
   report({ phase: 'recovering', started: no('recovering'), logs: 4, remainingLogs: 3 });
   world.runFor(60_000);

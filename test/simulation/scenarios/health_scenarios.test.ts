@@ -15,7 +15,7 @@ function observed(options: ScenarioOptions = {}) {
   return { scenario, all, whole };
 }
 
-test('O2, O3: a restarted node is ready only when it is in sync, the others stay ready, and events say why', () => {
+test('a restarted node is ready only when it is in sync, the others stay ready, and events say why', () => {
   const { scenario, all, whole } = observed({ hasOwnController: true });
   using _ = scenario;
   const first = all[scenario.partition().leader - 1]!;
@@ -84,7 +84,7 @@ test('no restart is allowed from the moment of a fault, while the metadata still
   scenario.finish();
 });
 
-test('O1, O4: after a crash of all nodes, each is alive while it waits, and a majority becomes ready without the rest', () => {
+test('after a crash of all nodes, each is alive while it waits, and a majority becomes ready without the rest', () => {
   const { scenario, all } = observed({ lines: ['millrace.election.wait.ms=4000'] });
   using _ = scenario;
   const [first, second] = all as [SimHealth, SimHealth];
