@@ -10,7 +10,7 @@ export async function addressesOf(host: string): Promise<readonly string[]> {
   if (isIPv4(host)) return [host];
   if (isIPv6(host)) {
     const { address } = new SocketAddress({ address: host, family: 'ipv6' });
-    return [address.replace(/^::ffff:(?=\d+\.)/, '')];
+    return [withoutMapping(address)];
   }
   try {
     const { lookup } = await import('node:dns/promises');
@@ -18,6 +18,11 @@ export async function addressesOf(host: string): Promise<readonly string[]> {
   } catch {
     return [];
   }
+}
+
+/** Turns `::ffff:10.0.0.1`, the form in which a dual-stack socket reports an IPv4 address, into `10.0.0.1`. */
+export function withoutMapping(address: string): string {
+  return address.replace(/^::ffff:(?=\d+\.)/, '');
 }
 
 /**

@@ -32,6 +32,11 @@ export interface Threads {
   notify(words: Int32Array<SharedArrayBuffer>, index: number): void;
 }
 
+/** Returns the name of a thread in logs and metrics. */
+export function threadName(thread: number): string {
+  return thread === 0 ? 'control' : `shard ${thread}`;
+}
+
 export interface ThreadFailure {
   readonly thread: number;
   readonly name: string;

@@ -1,4 +1,5 @@
 import type { Log } from '../../port/log.ts';
+import { threadName } from '../../port/threads.ts';
 import { apiName } from '../../protocol/api_keys.ts';
 import type { StageReader } from '../../shared-memory/stages.ts';
 
@@ -104,10 +105,6 @@ export class Watchdog {
         `The node ends, because millrace.watchdog.exit.ms is ${exitMs}`,
     );
   }
-}
-
-export function threadName(thread: number): string {
-  return thread === 0 ? 'control' : `shard ${thread}`;
 }
 
 const STUCK_MS = 1000;

@@ -1,4 +1,5 @@
 import { hostKind, isLoopback } from '../../config/address.ts';
+import { SECURITY_PROTOCOLS } from '../../protocol/security_protocols.ts';
 import type { ServerHost } from '../http_part.ts';
 import type { Caller } from '../transport/exchange.ts';
 import type { Logins } from './logins.ts';
@@ -40,7 +41,7 @@ export class Access {
     return cluster.brokers.values().some(({ id, endpoints }) => {
       const stored = configs.ofBroker(id);
       return (
-        endpoints.some(({ securityProtocol }) => SASL_PROTOCOLS.includes(securityProtocol)) ||
+        endpoints.some(({ securityProtocol }) => SECURITY_PROTOCOLS[securityProtocol]?.startsWith('SASL_')) ||
         [...stored.cluster, ...stored.node].some(
           ([key, text]) => key.endsWith('ssl.client.auth') && /^\s*req/i.test(text),
         )
@@ -64,8 +65,6 @@ function isLocal({ connection, headers }: Caller): boolean {
   return isLoopback(connection.address) && isOwnName && !isForwarded;
 }
 
-/** Kafka's numbers of SASL_PLAINTEXT and SASL_SSL. */
-const SASL_PROTOCOLS = [2, 3];
 const CHALLENGE = { 'www-authenticate': 'Basic realm="Millrace", charset="UTF-8"' };
 const NO_LOGIN: Refusal = {
   status: 401,

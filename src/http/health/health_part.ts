@@ -2,9 +2,9 @@ import type { Context } from 'hono';
 
 import { EVENT_KINDS } from '../../control/events/event_messages.ts';
 import { ASK_ROLL, JOIN_STATES, no, NODE_PHASES, ROLL, type Verdict } from '../../control/health/health_messages.ts';
-import { threadName } from '../../control/health/watchdog.ts';
 import type { Exposition } from '../../metrics/exposition.ts';
 import { HEALTH_METRICS } from '../../metrics/health_metrics.ts';
+import { threadName } from '../../port/threads.ts';
 import type { HttpPart, Route } from '../http_part.ts';
 import { ControlQuestions } from './control_questions.ts';
 import { eventsRoute } from './events_route.ts';

@@ -1,3 +1,4 @@
+import { addressText } from '../../config/address.ts';
 import type { Exposition } from '../../metrics/exposition.ts';
 import { PARTITION_METRICS } from '../../metrics/partition_metrics.ts';
 import { CONTROLLER_METRICS } from '../../metrics/quorum_metrics.ts';
@@ -10,10 +11,7 @@ export function writeController(exposition: Exposition, node: ObservedNode): voi
   const image = node.image();
   const endpoint = image.cluster.brokers.get(config.nodeId)?.endpoints[0];
   exposition.begin(CONTROLLER_METRICS.broker);
-  if (endpoint !== undefined) {
-    const { host, port } = endpoint;
-    exposition.sample(1, config.nodeId, host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`);
-  }
+  if (endpoint !== undefined) exposition.sample(1, config.nodeId, addressText(endpoint));
   const isActive = counters.sum(counter.isActiveController) === 1;
   const brokers = isActive ? [...image.cluster.brokers.values()] : [];
   const topics = isActive ? [...image.topics()] : [];

@@ -3,6 +3,7 @@ import type { Metric } from '../../metrics/metric.ts';
 import { Recent } from '../../metrics/recent.ts';
 import { THREAD_METRICS } from '../../metrics/thread_metrics.ts';
 import { VITALS_INTERVAL_MS, watchVitals, type Vitals } from '../../platform/vitals.ts';
+import { threadName } from '../../port/threads.ts';
 import { counter } from '../../shared-memory/counters.ts';
 import type { SharedMemory } from '../../shared-memory/layout.ts';
 import { unreadBytes } from '../../shared-memory/ring.ts';
@@ -26,7 +27,7 @@ export class ThreadSamples {
     const { shards, arenaBudgetBytes, ringBytes } = shared.geometry;
     const each = (metric: Metric, first: number, valueOf: (thread: number) => number): void => {
       exposition.begin(metric);
-      for (let thread = first; thread <= shards; thread++) exposition.sample(valueOf(thread), nameOf(thread));
+      for (let thread = first; thread <= shards; thread++) exposition.sample(valueOf(thread), threadName(thread));
     };
     each(THREAD_METRICS.turns, 0, (thread) => counters.of(thread, counter.turns));
     each(THREAD_METRICS.ringMessages, 0, (thread) => counters.of(thread, counter.ringMessages));
@@ -41,7 +42,7 @@ export class ThreadSamples {
     });
 
     const all = new Map<string, Vitals | null>();
-    for (let thread = 0; thread <= shards; thread++) all.set(nameOf(thread), this.#vitalsOf(node, thread, nowMs));
+    for (let thread = 0; thread <= shards; thread++) all.set(threadName(thread), this.#vitalsOf(node, thread, nowMs));
     all.set('http', this.#ownVitals);
     for (const [metric, name, divisor] of VITALS) {
       exposition.begin(metric);
@@ -73,8 +74,6 @@ function fullestRingBytes(shared: SharedMemory, to: number): number {
   }
   return bytes;
 }
-
-const nameOf = (thread: number): string => (thread === 0 ? 'control' : `shard ${thread}`);
 
 const VITALS: readonly (readonly [metric: Metric, name: keyof Vitals, divisor: number])[] = [
   [THREAD_METRICS.busy, 'busyMs', 1000],

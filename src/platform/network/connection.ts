@@ -6,6 +6,7 @@ import type { File } from '../../port/disk.ts';
 import type { Socket, SocketEvents } from '../../port/network.ts';
 import { OpenFile } from '../disk/file.ts';
 import type { ForeignFunctions } from '../foreign_functions.ts';
+import { withoutMapping } from '../host_addresses.ts';
 import type { CountSystemCall } from '../system_calls.ts';
 import { readByCopying } from './copied_reading.ts';
 import { descriptorOf, lowestFreeDescriptor, queuedBytesOf } from './descriptors.ts';
@@ -266,11 +267,4 @@ function countedReading(events: SocketEvents, count: CountSystemCall): ReadingEv
       events.received(length);
     },
   };
-}
-
-const mappedPrefix = '::ffff:';
-
-/** Turns `::ffff:10.0.0.1`, the form in which a dual-stack socket reports an IPv4 address, into `10.0.0.1`. */
-function withoutMapping(address: string): string {
-  return address.startsWith(mappedPrefix) && address.includes('.') ? address.slice(mappedPrefix.length) : address;
 }
