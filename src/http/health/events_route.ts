@@ -13,7 +13,7 @@ import {
 import type { Route } from '../http_part.ts';
 import { ControlQuestions } from './control_questions.ts';
 import type { HealthHost } from './health_view.ts';
-import { badRequest, NO_STORE, parameterProblem } from './parameters.ts';
+import { badRequest, parameterProblem } from './parameters.ts';
 
 /** `/events`: one line for each event, or JSON. */
 export function eventsRoute(host: HealthHost): Route {
@@ -26,18 +26,14 @@ export function eventsRoute(host: HealthHost): Route {
     async respond(context) {
       const query = parameterProblem(context, ['after', 'kind', 'topic', 'limit']) ?? queryOf(context);
       if (typeof query === 'string') return badRequest(context, query);
-      if (host.node === null) return context.text('the node has no events before it runs\n', 503, NO_STORE);
+      if (host.node === null) return context.text('the node has no events before it runs\n', 503);
       const answer = await questions.ask((number) => control.send(ASK_EVENTS, { number, query }));
-      if (answer === null) return context.text('the node is too busy; ask again\n', 503, NO_STORE);
+      if (answer === null) return context.text('the node is too busy; ask again\n', 503);
       const { events, next, hasGap } = answer.page;
       if (context.req.query('format') === 'json') {
-        return context.json(
-          { incarnation: answer.incarnation, next, hasGap, events: events.map(factsOf) },
-          200,
-          NO_STORE,
-        );
+        return context.json({ incarnation: answer.incarnation, next, hasGap, events: events.map(factsOf) });
       }
-      return context.text((hasGap ? GAP : '') + events.map(lineOf).join(''), 200, NO_STORE);
+      return context.text((hasGap ? GAP : '') + events.map(lineOf).join(''));
     },
   };
 }

@@ -9,7 +9,7 @@ import type { HttpPart, Route } from '../http_part.ts';
 import { ControlQuestions } from './control_questions.ts';
 import { eventsRoute } from './events_route.ts';
 import { HealthView, type HealthHost } from './health_view.ts';
-import { badRequest, NO_STORE, parameterProblem } from './parameters.ts';
+import { badRequest, parameterProblem } from './parameters.ts';
 
 /** The probes, the events, and their metrics. */
 export function healthPart(host: HealthHost): HttpPart {
@@ -32,8 +32,8 @@ export function healthPart(host: HealthHost): HttpPart {
       const { isOk, reason } = await judge(context);
       const { phase, logs, remainingLogs } = view.report;
       const status = isOk ? 200 : 503;
-      if (context.req.query('format') !== 'json') return context.text(`${reason}\n`, status, NO_STORE);
-      return context.json({ ok: isOk, reason, phase, logs, remainingLogs }, status, NO_STORE);
+      if (context.req.query('format') !== 'json') return context.text(`${reason}\n`, status);
+      return context.json({ ok: isOk, reason, phase, logs, remainingLogs }, status);
     },
   });
   return {

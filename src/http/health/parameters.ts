@@ -1,8 +1,5 @@
 import type { Context } from 'hono';
 
-/** An old answer about health is a wrong one. */
-export const NO_STORE = { 'cache-control': 'no-store' };
-
 /** Returns what is wrong with the names in a query or with its `format`, or null. It repeats nothing of the request. */
 export function parameterProblem({ req }: Context, names: readonly string[]): string | null {
   const known = [...names, 'format'];
@@ -13,5 +10,5 @@ export function parameterProblem({ req }: Context, names: readonly string[]): st
 }
 
 export function badRequest(context: Context, problem: string): Response {
-  return context.text(`${problem}\n`, 400, NO_STORE);
+  return context.text(`${problem}\n`, 400);
 }

@@ -1,6 +1,7 @@
 import type { Push } from '../../api/telemetry/letters.ts';
 import type { Exposition } from '../../metrics/exposition.ts';
 import { TELEMETRY_METRICS } from '../../metrics/telemetry_metrics.ts';
+import { LINES_A_PIECE } from '../samples/pieces.ts';
 import type { Point, PushedMetrics } from './pushed_metrics.ts';
 
 interface Client {
@@ -69,7 +70,7 @@ export class ClientSeries {
       for (const client of clients) {
         for (const [labels, value] of client[kind]) {
           exposition.sample(value, ...(JSON.parse(labels) as string[]));
-          if (++written % SAMPLES_A_STEP === 0) yield;
+          if (++written % LINES_A_PIECE === 0) yield;
         }
       }
     }
@@ -117,4 +118,3 @@ const OWN_LABELS = ['topic', 'partition', 'node_id'];
 const STATED = ['group_id', 'transactional_id', 'client_rack'];
 const LABEL_CHARACTERS_MAX = 512;
 const LIFE_MS_MIN = 60_000;
-const SAMPLES_A_STEP = 500;

@@ -1,5 +1,6 @@
 import type { Clock } from '../../port/clock.ts';
 import type { Log } from '../../port/log.ts';
+import { rareLogOf } from '../rare_log.ts';
 
 /** What became of a request to the endpoint. */
 export interface PostOutcome {
@@ -27,13 +28,12 @@ export class ExportQueue {
   #attempts = 0;
   /** Number of items at the head that are sent one by one, because the endpoint has refused them together. */
   #suspects = 0;
-  #nextWarningMs = 0;
 
   constructor(signal: string, post: Post, { clock, log }: { readonly clock: Clock; readonly log: Log }) {
     this.#signal = signal;
     this.#post = post;
     this.#clock = clock;
-    this.#log = log;
+    this.#log = rareLogOf(log, clock);
   }
 
   /** Calls `encode` only if there is space. */
@@ -62,7 +62,7 @@ export class ExportQueue {
 
   #settle(count: number, { status, why, retryAfterMs }: PostOutcome): void {
     const isSent = status >= 200 && status < 300;
-    if (!isSent) this.#warn(why);
+    if (!isSent) this.#log.warn(`cannot send ${this.#signal} to millrace.otlp.endpoint`, { why });
     if (RETRIED.has(status) && ++this.#attempts < ATTEMPTS_MAX) {
       return this.#sendAfter(Math.min(PAUSE_MS_MAX, Math.max(retryAfterMs, 500 * 2 ** this.#attempts)));
     }
@@ -77,13 +77,6 @@ export class ExportQueue {
     this.#isBusy = false;
     if (this.#suspects > 0 || this.#bytes >= BATCH_BYTES_MAX) this.#sendAfter(0);
     else if (this.#items.length > 0) this.#sendAfter(GATHERING_MS);
-  }
-
-  #warn(why: string): void {
-    const nowMs = this.#clock.monotonicMs();
-    if (nowMs < this.#nextWarningMs) return;
-    this.#nextWarningMs = nowMs + 60_000;
-    this.#log.warn(`cannot send ${this.#signal} to millrace.otlp.endpoint; this is logged once a minute`, { why });
   }
 }
 

@@ -2,8 +2,11 @@ import { PUSHED, TRACED, type Push, type Span } from '../../api/telemetry/letter
 import type { OtlpConfig } from '../../config/telemetry_config.ts';
 import type { Exposition } from '../../metrics/exposition.ts';
 import { TELEMETRY_METRICS } from '../../metrics/telemetry_metrics.ts';
+import { messageOf } from '../../platform/thrown_values.ts';
+import type { Log } from '../../port/log.ts';
 import { counter } from '../../shared-memory/counters.ts';
 import type { HttpHost, HttpPart } from '../http_part.ts';
+import { rareLogOf } from '../rare_log.ts';
 import { ClientSeries } from './client_series.ts';
 import { ExportQueue } from './export_queue.ts';
 import { postOtlp } from './otlp_post.ts';
@@ -18,11 +21,12 @@ export class TelemetryPart implements HttpPart {
   readonly #pushes = { accepted: 0, unreadable: 0 };
   /** Null without an endpoint. */
   readonly #exports: Readonly<Record<'metrics' | 'traces', ExportQueue>> | null;
-  #nextWarningMs = 0;
+  readonly #log: Log;
 
   constructor(host: HttpHost) {
     const { seriesMax, otlp } = host.config.telemetry;
     this.#host = host;
+    this.#log = rareLogOf(host.log, host.clock);
     this.#series = new ClientSeries(seriesMax);
     this.#exports = otlp && this.#queuesFor(otlp);
     for (const mailbox of host.mailboxes.slice(1)) {
@@ -70,11 +74,8 @@ export class TelemetryPart implements HttpPart {
     try {
       return new PushedMetrics(metrics, this.#series.pointsMax);
     } catch (error) {
-      const nowMs = this.#host.clock.monotonicMs();
-      if (nowMs < this.#nextWarningMs) return null;
-      this.#nextWarningMs = nowMs + 60_000;
-      const fields = { client: client.client_id, peer: client.client_source_address, why: (error as Error).message };
-      this.#host.log.warn('the metrics that a client has pushed cannot be read; this is logged once a minute', fields);
+      const fields = { client: client.client_id, peer: client.client_source_address, why: messageOf(error) };
+      this.#log.warn('the metrics that a client has pushed cannot be read', fields);
       return null;
     }
   }
