@@ -30,7 +30,7 @@ export const HEALTH_METRICS = {
     THREAD,
   ),
   stuck: counter(
-    'millrace_watchdog_stalls_total',
+    'millrace_watchdog_stuck_threads_total',
     'Times that the thread took no turn for a second although it had work.',
     THREAD,
   ),

@@ -7,7 +7,11 @@ type EventKind = (typeof EVENT_KINDS)[number];
 export interface Change {
   readonly kind: EventKind;
   /** What has changed: a partition, a node, a quorum, or a log directory of this node. */
-  readonly subject: Topic | { readonly node: number } | { readonly quorum: string } | { readonly directory: string };
+  readonly subject:
+    | Partition
+    | { readonly node: number }
+    | { readonly quorum: string }
+    | { readonly directory: string };
   readonly from: EventValue;
   readonly to: EventValue;
   /** The new epoch of the partition's leader, of the quorum, or of the broker. */
@@ -15,7 +19,7 @@ export interface Change {
   readonly cause: string;
 }
 
-interface Topic {
+interface Partition {
   readonly topic: string;
   readonly partition: number;
   /** The replica that has changed, if the change concerns only one. */

@@ -1,11 +1,12 @@
 import type { NodeConfig } from '../../config/node_config.ts';
 import type { DescribeStallsResponse, NodeCondition } from '../../protocol/schema/millrace/20009_describe_stalls.ts';
 import { StageReader } from '../../shared-memory/stages.ts';
+import type { Phase } from '../control_phase.ts';
 import type { ControlPorts } from '../control_ports.ts';
 import { NodeEvents } from '../events/node_events.ts';
 import type { Foundation } from '../foundation.ts';
 import { ASK_HEALTH, ASK_ROLL, END_NODE, HEALTH, ROLL, type NodePhase } from './health_messages.ts';
-import { OwnCondition, type NodeProgress, type Phase } from './own_condition.ts';
+import { OwnCondition, type NodeProgress } from './own_condition.ts';
 import { RollCheck } from './roll_check.ts';
 import { Watchdog } from './watchdog.ts';
 

@@ -4,23 +4,10 @@ import { MemberState } from '../../protocol/schema/millrace/20003_topology_updat
 import { logDirectoryState } from '../../shared-memory/log_directory_states.ts';
 import { PartitionState } from '../../shared-memory/partition_columns.ts';
 import { replicaState, RowPlacement } from '../../shared-memory/partition_table.ts';
+import type { Phase } from '../control_phase.ts';
 import type { Foundation } from '../foundation.ts';
 import type { QuorumMember } from '../quorum/quorum_member.ts';
 import { counted, no, yes, type HealthReport, type NodePhase, type Verdict } from './health_messages.ts';
-
-/** The phases of `ControlThread`. */
-export type Phase =
-  | 'starting'
-  | 'awaiting quorum'
-  | 'opening'
-  | 'listening'
-  | 'registering'
-  | 'electing'
-  | 'ready'
-  | 'handing over'
-  | 'stopping'
-  | 'leaving'
-  | 'ended';
 
 /** What only `ControlThread` knows. */
 export interface NodeProgress {

@@ -45,7 +45,7 @@ interface Watched extends Partition {
 }
 
 /** What one leader may still be asked for in a round. */
-interface Allowance {
+interface ReadBudget {
   reads: number;
   bytes: number;
   readonly untilMs: number;
@@ -120,10 +120,10 @@ export class LagMeter {
     const nowMs = clock.monotonicMs();
     const searches = partitions.flatMap((partition) => searchesIn(partition, nowMs));
     searches.sort((one, other) => (one.readMs === other.readMs ? 0 : one.readMs - other.readMs));
-    const allowance = { reads: ROUND_READS * share, bytes: ROUND_BYTES * share, untilMs: nowMs + ROUND_MS };
+    const budget = { reads: ROUND_READS * share, bytes: ROUND_BYTES * share, untilMs: nowMs + ROUND_MS };
     for (const search of searches) {
-      if (!this.#allows(allowance)) return;
-      const unread = await this.#search(leader, search, allowance);
+      if (!this.#allows(budget)) return;
+      const unread = await this.#search(leader, search, budget);
       for (const lag of search.lags) {
         lag.unread = unread;
         lag.isStable = unread !== null && unread.offset < search.partition.ends!.lastStableOffset;
@@ -134,15 +134,15 @@ export class LagMeter {
   }
 
   /** Returns null if nothing could be read. A long run of aborted records is passed over several rounds. */
-  async #search(leader: Leader, { partition, from }: Search, allowance: Allowance): Promise<Unread | null> {
+  async #search(leader: Leader, { partition, from }: Search, budget: ReadBudget): Promise<Unread | null> {
     const { lastStableOffset, highWatermark } = partition.ends!;
     let unread: Unread | null = null;
-    for (let reads = 0, offset = from; reads < SEARCH_READS_MAX && this.#allows(allowance); reads++) {
+    for (let reads = 0, offset = from; reads < SEARCH_READS_MAX && this.#allows(budget); reads++) {
       const bytes = reads === 0 ? FIRST_READ_BYTES : FURTHER_READ_BYTES;
       const batches = await leader.read(partition, { offset, isStable: offset < lastStableOffset, bytes });
-      allowance.reads--;
+      budget.reads--;
       if (batches === null) break;
-      allowance.bytes -= batches.bytes.length;
+      budget.bytes -= batches.bytes.length;
       unread = await firstUnread(batches, offset, this.#options.codecs);
       if (unread.timestamp !== null || unread.offset === offset || unread.offset >= highWatermark) break;
       offset = unread.offset;
@@ -150,7 +150,7 @@ export class LagMeter {
     return unread;
   }
 
-  #allows({ reads, bytes, untilMs }: Allowance): boolean {
+  #allows({ reads, bytes, untilMs }: ReadBudget): boolean {
     return reads > 0 && bytes > 0 && this.#options.clock.monotonicMs() < untilMs;
   }
 }
