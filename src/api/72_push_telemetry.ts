@@ -54,12 +54,12 @@ function admit(push: PushTelemetryRequest, instance: ClientInstance, { nowMs, te
     return ErrorCode.UNSUPPORTED_COMPRESSION_TYPE;
   }
   instance.nextGetMs = instance.nextPushMs;
-  return push.metrics.length > telemetry.pushBytesMax ? ErrorCode.TELEMETRY_TOO_LARGE : ErrorCode.NONE;
+  return (push.metrics?.length ?? 0) > telemetry.pushBytesMax ? ErrorCode.TELEMETRY_TOO_LARGE : ErrorCode.NONE;
 }
 
 function deliver(push: PushTelemetryRequest, instance: ClientInstance, { codecs, telemetry }: ApiHost): ErrorCode {
   const { compressionType: codec, metrics: packed, terminating: isLast } = push;
-  if (packed.length === 0) return ErrorCode.NONE;
+  if (packed === null || packed.length === 0) return ErrorCode.NONE;
   const plain =
     codec === CODEC_NONE ? packed : codecs.decompress(codec, packed, 0, packed.length, telemetry.pushBytesMax);
   if (plain instanceof CodecFailure) {

@@ -65,7 +65,7 @@ export class ClientTelemetry {
       client_source_port: String(origin.socket?.remotePort ?? ''),
       principal: session.principal,
     };
-    const demand = this.isOffered ? yield* this.#subscriptions.demandOn(facts) : NO_DEMAND;
+    const demand = this.isOffered && !mayAbort(facts) ? yield* this.#subscriptions.demandOn(facts) : NO_DEMAND;
     const { kernels } = this.#ports;
     const text = kernels.encodeText([instanceId, demand.intervalMs, ...demand.metrics].join());
     const subscriptionId = kernels.crc32c(text, 0, text.length) | 0;
@@ -90,6 +90,11 @@ export class ClientTelemetry {
 /** Returns the time before which a client's next request is throttled. Half an interval spares timers that are early. */
 export function dueAfter(nowMs: number, { intervalMs }: Demand): number {
   return nowMs + intervalMs / 2;
+}
+
+/** Whether the client is built on librdkafka 2.5.0, which aborts its process if no prefix matches a metric that it has. */
+function mayAbort({ client_software_name: name, client_software_version: version }: ClientFacts): boolean {
+  return version.endsWith('rdkafka-2.5.0') || (version === '2.5.0' && /^(?:librdkafka|confluent-kafka-)/.test(name));
 }
 
 const LETTER_BYTES = 1024;

@@ -11,8 +11,8 @@ export const pushTelemetryRequest = message('PushTelemetryRequest', {
     subscriptionId: int32(),
     terminating: bool(),
     compressionType: int8(),
-    /** Compressed OTLP MetricsData. */
-    metrics: bytes(),
+    /** Compressed OTLP MetricsData. Kafka allows no null, but librdkafka 2.8 sends it if it has none of the metrics. */
+    metrics: bytes({ nullable: '0+' }),
   },
 });
 export type PushTelemetryRequest = Decoded<typeof pushTelemetryRequest>;

@@ -49,8 +49,8 @@ function connect(shard: SmallShard, clientId: string) {
   let subscriptionId = 0;
   return {
     socket,
-    isOffered(): boolean {
-      const software = { clientSoftwareName: 'lib', clientSoftwareVersion: '2.1' };
+    isOffered(clientSoftwareName = 'lib', clientSoftwareVersion = '2.1'): boolean {
+      const software = { clientSoftwareName, clientSoftwareVersion };
       const body = exchange(frameOf(apiVersionsRequest, 3, 1, software), 0);
       const keys = new Set(
         codecOf(apiVersionsResponse)
@@ -145,6 +145,32 @@ test('a push reaches the HTTP thread unpacked, in every codec, with what the nod
     principal: 'User:ANONYMOUS',
   };
   deepEqual(mailbox.all(PUSHED), Array(5).fill({ client: facts, intervalMs: 100, isLast: false, metrics: METRICS }));
+});
+
+test('a push with null for its metrics counts as an empty one', () => {
+  const { client, subscribe, mailbox } = start();
+  subscribe('a', { metrics: 'a' });
+  const one = client();
+  one.get();
+  equal(one.push({ metrics: null }), 'NONE');
+  deepEqual(mailbox.all(PUSHED), []);
+});
+
+test('the release of librdkafka that a subscription can abort is asked for no metrics', () => {
+  const { client, subscribe } = start();
+  subscribe('a', { metrics: 'a' });
+  for (const [name, version, metrics] of [
+    ['librdkafka', '2.5.0', []],
+    ['confluent-kafka-go', '2.5.0', []],
+    ['confluent-kafka-python', '2.5.0-rdkafka-2.5.0', []],
+    ['confluent-kafka-python', '2.5.0-rdkafka-2.5.3', ['a']],
+    ['librdkafka', '2.5.3', ['a']],
+    ['other', '2.5.0', ['a']],
+  ] as const) {
+    const one = client();
+    one.isOffered(name, version);
+    deepEqual(one.get().requestedMetrics, metrics, `${name} ${version}`);
+  }
 });
 
 test('another shard accepts the id of a subscription, though the push takes it several turns', () => {
