@@ -1,5 +1,5 @@
 import { IMAGE_VARIABLE } from './image.ts';
-import { namesJaasFile } from './jaas.ts';
+import { hasOnlyLoginOptions, namesJaasFile } from './jaas.ts';
 import type { ConfigEntry } from './origin.ts';
 import { UnreadableFile, type SecretSource } from './secrets.ts';
 
@@ -31,9 +31,10 @@ export function readEnvironment(variables: Readonly<Record<string, string | unde
   const ignored: string[] = [];
   for (const variable of Object.keys(variables).sort()) {
     const text = variables[variable];
-    if (text === undefined || (variable === 'KAFKA_OPTS' && namesJaasFile(text))) continue;
+    if (text === undefined || (variable === 'KAFKA_OPTS' && hasOnlyLoginOptions(text))) continue;
     if (variable === IMAGE_VARIABLE || isServiceLink(variable, variables)) continue;
-    if (isScriptVariable(variable)) ignored.push(variable);
+    if (variable === 'KAFKA_OPTS' && namesJaasFile(text)) ignored.push('KAFKA_OPTS (except for its files for logins)');
+    else if (isScriptVariable(variable)) ignored.push(variable);
     else if (variable.startsWith('KAFKA_') && variable.length > 6) {
       entries.push({
         name: keyOf(variable.slice(6)),

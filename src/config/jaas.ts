@@ -32,6 +32,12 @@ export function namesJaasFile(kafkaOpts: string): boolean {
   return kafkaOpts.search(FILE_OPTION) >= 0;
 }
 
+/** Whether `KAFKA_OPTS` names a JAAS file and has no other option than that for Kerberos, so that nothing is ignored. */
+export function hasOnlyLoginOptions(kafkaOpts: string): boolean {
+  const rest = kafkaOpts.replace(FILE_OPTION, '').replace(/-Djava\.security\.krb5\.conf=\S+/g, '');
+  return namesJaasFile(kafkaOpts) && !/[^\s"']/.test(rest);
+}
+
 /** Parses a value of `sasl.jaas.config`, which is one login module. */
 export function parseLoginModule(text: string): LoginModule | InvalidValue {
   const reader = new JaasReader(text);

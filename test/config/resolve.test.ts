@@ -40,6 +40,13 @@ test('environment variables are named as in the official image of Kafka', () => 
   ok(warnings.some((line) => line.startsWith('a_b-c (KAFKA_A__B___C)')));
 });
 
+test('options beside the JAAS file in KAFKA_OPTS, such as the agent of the JMX exporter, are not ignored in silence', () => {
+  const logins = '-Djava.security.auth.login.config="/jaas" -Djava.security.krb5.conf=/krb5';
+  const warningsOf = (KAFKA_OPTS: string) => resolveFile('', { environment: { KAFKA_OPTS } }).warnings.join();
+  equal(warningsOf(logins), '');
+  match(warningsOf(`-javaagent:/jmx.jar=7071:/rules.yml ${logins}`), /ignored: KAFKA_OPTS \(except for its files/);
+});
+
 test('a node without compaction warns that compacted topics grow', () => {
   for (const line of ['log.cleaner.enable=false', 'log.cleaner.threads=0']) {
     match(resolveFile(line).warnings.join('\n'), /^log\.cleaner\.\w+ = \w+ .* switches compaction off/);
