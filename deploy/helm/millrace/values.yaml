@@ -3,7 +3,7 @@
 image:
   # Required: where you have pushed the image of deploy/container.
   repository: ''
-  # Empty: the version of the chart's application.
+  # Empty: the version of the chart's application. To pin a digest, write VERSION@sha256:DIGEST.
   tag: ''
   pullPolicy: IfNotPresent
   pullSecrets: []
@@ -18,6 +18,7 @@ replicas: 3
 seeds: 3
 
 # Keys of server.properties, such as `num.partitions: 6`. Put numbers of more than 15 digits into quotes.
+# On the command line, escape the dots: --set 'config.num\.partitions=6'.
 config: {}
 
 ports:
@@ -28,6 +29,7 @@ ports:
 # Where the pods listen. Empty: on all their addresses. $(POD_IP) is the IPv4 address of a pod.
 bindAddress: ''
 
+# An upgrade alone cannot change these; see "Enlarge the volumes" in docs/deployment.md.
 persistence:
   size: 20Gi
   # Empty: the default class.
@@ -121,6 +123,7 @@ extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []
 
+# On OpenShift, which chooses the user itself, set runAsUser, runAsGroup and fsGroup to null.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 1000
