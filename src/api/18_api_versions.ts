@@ -127,7 +127,7 @@ function served(
 
 const TELEMETRY_APIS: ReadonlySet<number> = new Set([ApiKey.GetTelemetrySubscriptions, ApiKey.PushTelemetry]);
 
-/** A connection remembers no longer name and version. */
+/** A connection remembers the name and version of its client's software only up to this length. */
 const SOFTWARE_CHARACTERS_MAX = 255;
 
 /** KIP-1022: clients of earlier versions cannot parse features whose minimum level is 0. */

@@ -23,7 +23,7 @@ export function imageRootOf(environment: Readonly<Record<string, string | undefi
   return root === '' ? null : root.replace(/\/+$/, '');
 }
 
-/** Returns the path of the start file that is mounted into the image, or null. One that cannot be read counts. */
+/** Returns the path of the start file that is mounted into the image, or null. An unreadable file is returned too, so that the start fails. */
 export function mountedFileOf(root: string | null, files: Files): string | null {
   if (root === null) return null;
   const path = `${root}/mnt/shared/config/server.properties`;

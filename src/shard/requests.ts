@@ -180,7 +180,7 @@ export class Requests implements ApiHost, AppendSink {
     assert(!request.done, 'a request is answered once');
     request.done = true;
     if (request.account !== null) this.quotas.complete(request, this);
-    // Only the replicas of a quorum fetch without a plan.
+    // A Fetch without a plan is for the metadata or the members, so it comes from a node.
     request.isFollowerFetch = request.apiKey === ApiKey.Fetch && (request.fetch?.replicaId ?? 0) >= 0;
     this.tracer?.end(request, this, true);
     // A fetch with a plan has written its own frame size, which includes its pieces.

@@ -56,7 +56,7 @@ export function recordBytes(payloadLength: number): number {
   return (recordHeaderBytes + payloadLength + recordAlignment - 1) & -recordAlignment;
 }
 
-/** Returns how many bytes are published and not consumed yet. For any thread, which may see a moment's excess. */
+/** Returns how many bytes are published and not consumed yet. Any thread may ask. A busy ring can seem fuller than it is. */
 export function unreadBytes({ memory, start, ringBytes }: RingPlace): number {
   const words = new Int32Array(memory, start, ringHeaderBytes / 4);
   const head = Atomics.load(words, headWord);

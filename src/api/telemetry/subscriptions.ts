@@ -92,7 +92,7 @@ export class Subscriptions {
   }
 }
 
-/** The controller has checked the configs. */
+/** Reads a subscription from its configs, which the controller has checked. */
 function parse([name, configs]: readonly [string, ReadonlyMap<string, string>]): Subscription {
   const listOf = (key: string): string[] =>
     (configs.get(key) ?? '')
@@ -107,5 +107,5 @@ function parse([name, configs]: readonly [string, ReadonlyMap<string, string>]):
   return { name, metrics: listOf('metrics'), intervalMs, match: new Map(match) };
 }
 
-/** Instructions of a pattern times characters of a text. */
+/** A match costs the instructions of its pattern times the characters of its text. A step ends at this sum. */
 const WORK_A_STEP = 200_000;

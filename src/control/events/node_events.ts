@@ -28,7 +28,7 @@ export class NodeEvents implements MetadataObserver {
   #brokers: ReadonlyMap<number, BrokerImage>;
   #controllers: ReadonlyMap<number, { readonly incarnationId: string }>;
   #pending: PartitionChange[] = [];
-  /** Why brokers have dropped out in the records that are being applied. They may be back at the end of these. */
+  /** Why brokers have dropped out in the records that are being applied. The image cannot tell, because a broker may be back by the last one. */
   readonly #absences = new Map<number, string>();
   /** Null until the members are known. */
   #members: ReadonlyMap<number, MemberState> | null = null;

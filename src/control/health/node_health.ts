@@ -76,7 +76,7 @@ export class NodeHealth {
     return { nodeId: config.nodeId, ailment, metadataEnd: nextOffset, appliedEnd: appliedOffset + 1 };
   }
 
-  /** Once a turn. The node may have ended afterwards. */
+  /** Call it once a turn. The watchdog may end the node within this call. */
   tick(nowMs: number): void {
     this.#roll.tick();
     this.#events?.tick();

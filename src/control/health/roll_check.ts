@@ -55,7 +55,7 @@ export class RollCheck {
     this.#begin();
   }
 
-  /** Once a turn. Each change of the metadata causes one. */
+  /** Ends the round if all nodes have answered and their metadata is applied here. Call it once a turn. */
   tick(): void {
     const round = this.#round;
     if (round === null || round.silent.size > 0 || this.#appliedEnd < round.appliedEnd) return;

@@ -42,7 +42,7 @@ export function* surveyGroups(parts: SurveyedParts, row: CoordinatorRow, survey:
   }
 }
 
-/** These include the copy for the other thread. They are set high, because nobody waits for a survey. */
+/** The cost of listing one of each, with its copy for the HTTP thread. High costs make short steps, and no client waits for them. */
 const GROUP_UNITS = 16;
 const TOPIC_UNITS = 8;
 const OFFSET_UNITS = 2;

@@ -63,7 +63,7 @@ export class HealthView {
 
   /** A start and a stop may block control for long, and a kill would only make the next start longer. */
   live(): Verdict {
-    // An open question means that no report has come since the watchdog looked.
+    // If control has answered since the watchdog's last look, that finding is out of date.
     const stuckMs = this.#isAsking ? this.threads[0]!.stuckMs : 0;
     return this.#isRunning && stuckMs >= DEAD_MS ? no(describeStuck('control', stuckMs)) : yes('alive');
   }

@@ -3,7 +3,7 @@ import type * as Wire from '@bufbuild/protobuf/wire';
 
 let loaded: typeof Wire | undefined;
 
-/** The bundler would move an `import()` of this folder to the start of the thread, and the package with it. */
+/** Loads the package at its first use. With an `import`, the bundle would load it at the start of the thread. */
 const wire = (): typeof Wire => (loaded ??= createRequire(import.meta.url)('@bufbuild/protobuf/wire') as typeof Wire);
 
 export type Reader = Wire.BinaryReader;

@@ -114,7 +114,7 @@ function attributesOf(request: Request, host: ApiHost): Span['attributes'] {
   };
 }
 
-/** Of several partitions it names the first that has failed, or else the first. */
+/** Describes the response. Of several partitions it names the first that has failed, or else the first. */
 function responseAttributes(request: Request, outcomes: readonly Outcome[], failed?: Outcome): Span['attributes'] {
   const bytes = request.pieces.reduce((sum, { length }) => sum + length, request.response.position);
   const common = { 'kafka.response.size': request.silent ? 0 : bytes, 'kafka.throttle.ms': request.throttleMs };
@@ -129,7 +129,7 @@ function responseAttributes(request: Request, outcomes: readonly Outcome[], fail
   };
 }
 
-/** Returns none but for Produce and Fetch, and none of a request with very many partitions. */
+/** Returns the outcomes of a Produce or Fetch request. Other requests, and those with very many partitions, have none. */
 function outcomesOf(request: Request, host: ApiHost): Outcome[] {
   if (request.fetch !== null) return fetchOutcomes(request.fetch);
   const { apiKey, apiVersion, response } = request;

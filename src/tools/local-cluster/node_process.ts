@@ -33,7 +33,7 @@ export interface NodeProcessOptions {
   readonly log: (line: string) => void;
 }
 
-/** A line of the banner, which a node prints to standard output when it is ready. It follows that of `METRICS`. */
+/** A node prints its banner when it is ready. This line of it comes after the URL of the metrics, so that is known by then. */
 const READY = /^ {2}data in /;
 const METRICS = /^ {2}metrics at (\S+)\/metrics/;
 /** The line of an error: the node's own, or the one that Node prints for an uncaught exception. */

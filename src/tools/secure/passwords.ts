@@ -32,8 +32,8 @@ export function setPasswordsFrom(directory: string, client: ClientOptions, outpu
 }
 
 /**
- * Reads a directory as Kubernetes and Docker make it of secrets. Names that begin with a dot are theirs, and no users. The end of
- * the last line is no part of a password. Returns an error message unless all files can be used.
+ * Reads one password from each file, as Kubernetes and Docker mount secrets. Names that begin with a dot are left out, and so is
+ * a line end after the password. Returns an error message unless all files can be used.
  */
 export function readPasswords(directory: string): Passwords | string {
   let names: string[];
