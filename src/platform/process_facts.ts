@@ -20,10 +20,10 @@ export function openDescriptors(): number | null {
   }
 }
 
-/** Returns the number that follows a label at the start of a line of `/proc/self/FILE`, or null if there is none. */
-export function numberOfProcess(file: 'io' | 'limits', label: string): number | null {
+/** Returns the bytes that the process has read from disks or written for them, or null if the system does not tell. */
+export function diskBytes(direction: 'read' | 'write'): number | null {
   try {
-    const found = new RegExp(`^${label}\\s+(\\d+)`, 'm').exec(readFileSync(`/proc/self/${file}`, 'latin1'));
+    const found = new RegExp(`^${direction}_bytes:\\s+(\\d+)`, 'm').exec(readFileSync('/proc/self/io', 'latin1'));
     return found === null ? null : Number(found[1]);
   } catch {
     return null;
