@@ -76,7 +76,7 @@ export const COMMANDS: readonly CommandRow[] = [
   {
     name: 'reuse',
     usage: '[options]',
-    summary: 'set the files of a node aside that has left, so that it can join as a new one',
+    summary: 'set aside the files of a node that has left, so that it can join as a new one',
     folder: 'format',
   },
   {

@@ -53,7 +53,7 @@ async function shrink(settings: ClientSettings, size: Size, output: Output, paus
       ({ nodeId, address, progress }) =>
         `node ${nodeId} at ${address.host}${progress === null ? '' : ` (${progress})`}`,
     );
-    show(problem?.why ?? `Waits for the leaving of ${states.join(', ')}`);
+    show(problem?.why ?? `Waiting for these to leave: ${states.join(', ')}`);
   }
 }
 
