@@ -73,6 +73,7 @@ const slow = select(
   'simulation/scenarios/metadata_storm.',
   'simulation/scenarios/metrics.',
   'simulation/scenarios/producer_retries.',
+  'simulation/scenarios/roll_answers.',
   'simulation/scenarios/secured_links.',
   'simulation/scenarios/transaction_faults.',
   'simulation/scenarios/transaction_input.',

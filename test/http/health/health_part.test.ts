@@ -68,6 +68,17 @@ test('a silent control is alive during the recovery, and dead once the node runs
   }
 });
 
+test('a shard that is stuck for ten seconds makes the node unready, but not dead', async () => {
+  const { report, get } = served();
+  report({ ...RUNNING, shards: [{ stuckMs: 9999, times: 1 }] });
+  assert.equal(await get('/readyz'), '200 ready');
+  report({ ...RUNNING, shards: [{ stuckMs: 10_000, times: 1 }] });
+  assert.deepEqual(
+    [await get('/readyz'), await get('/livez')],
+    ['503 a shard has taken no turn for 10 s', '200 alive'],
+  );
+});
+
 test('no misspelling of roll gets the yes of a plain /readyz', async () => {
   const { report, get } = served();
   report(RUNNING);

@@ -1,0 +1,28 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { NodeHealth } from '../../../src/control/health/node_health.ts';
+import type { NodeCondition } from '../../../src/protocol/schema/millrace/20009_describe_stalls.ts';
+import { SimHealth } from '../sim_health.ts';
+import { ClusterScenario } from './cluster_scenario.ts';
+
+test('what another node says of itself prevents a restart, although the metadata shows nothing', (t) => {
+  let said: Partial<NodeCondition> = {};
+  const honest = Reflect.get(NodeHealth.prototype, 'condition');
+  t.mock.method(NodeHealth.prototype, 'condition', function (this: NodeHealth) {
+    const condition = honest.call(this);
+    return condition.nodeId === 2 ? { ...condition, ...said } : condition;
+  });
+  const all: SimHealth[] = [];
+  using scenario = new ClusterScenario({ prepare: (node) => all.push(new SimHealth(node)) });
+  scenario.until('all are ready', () => all.every(({ isReady }) => isReady));
+  for (let rounds = 0; !all[0]!.roll().isOk; rounds++) assert.ok(rounds < 30);
+  const cases: readonly (readonly [Partial<NodeCondition>, string])[] = [
+    [{ ailment: 'has a full log directory' }, 'node 2 has a full log directory'],
+    [{ metadataEnd: 0 }, 'node 2 is behind with the metadata'],
+    [{ nodeId: 7 }, 'node 2 does not respond'],
+  ];
+  for (const [condition, reason] of cases) {
+    said = condition;
+    assert.deepEqual(all[0]!.roll(), { isOk: false, reason });
+  }
+});
