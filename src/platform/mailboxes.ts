@@ -39,8 +39,8 @@ export function openMailbox({ port, state, side }: MailboxEnd): Mailbox {
     get isConnected() {
       return Atomics.load(words, CLOSED) === 0;
     },
-    send<Message>({ name }: Subject<Message>, message: Message, bytes = 1024): boolean {
-      if (!this.isConnected || Atomics.load(words, side) > UNREAD_BYTES_MAX) return false;
+    send<Message>({ name, isVital = false }: Subject<Message>, message: Message, bytes = 1024): boolean {
+      if (!this.isConnected || (!isVital && Atomics.load(words, side) > UNREAD_BYTES_MAX)) return false;
       Atomics.add(words, side, bytes);
       port.postMessage([name, bytes, message] satisfies Letter);
       return true;

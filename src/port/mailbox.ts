@@ -1,6 +1,8 @@
 /** Names one kind of message, and gives it a type. Each feature declares its own subjects. */
 export interface Subject<Message> {
   readonly name: string;
+  /** Whether it is sent however much is unread. Only for small messages whose number no client can raise. */
+  readonly isVital?: boolean;
   /** Never set. It only carries the type. */
   readonly message?: Message;
 }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { ASK_HEALTH, END_NODE, HEALTH } from '../../src/control/health/health_messages.ts';
 import { closeMailbox, newMailbox, openMailbox } from '../../src/platform/mailboxes.ts';
 import type { Subject } from '../../src/port/mailbox.ts';
 
@@ -25,4 +26,16 @@ test('messages are dropped while too much is unread, and after the mailbox was c
   assert.ok(sender.send(NUMBER, 4));
   closeMailbox(other);
   assert.deepEqual([sender.isConnected, sender.send(NUMBER, 5)], [false, false]);
+});
+
+test('the messages of the watchdog pass a full mailbox', (t) => {
+  const [one] = newMailbox();
+  t.after(() => one.port.close());
+  const sender = openMailbox(one);
+  sender.send(NUMBER, 1, 9 << 20);
+  const subjects: Subject<unknown>[] = [NUMBER, ASK_HEALTH, HEALTH, END_NODE];
+  assert.deepEqual(
+    subjects.map((subject) => sender.send(subject, null)),
+    [false, true, true, true],
+  );
 });

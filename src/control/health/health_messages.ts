@@ -41,13 +41,13 @@ export interface HealthReport {
   readonly events: Readonly<Record<string, number>>;
 }
 
-/** Control sends a report when it is asked, and when the phase changes. */
-export const ASK_HEALTH: Subject<null> = { name: 'ask health' };
-export const HEALTH: Subject<HealthReport> = { name: 'health' };
+/** Control sends a report when it is asked, and when the phase changes. Without a report it would be taken for stuck. */
+export const ASK_HEALTH: Subject<null> = { name: 'ask health', isVital: true };
+export const HEALTH: Subject<HealthReport> = { name: 'health', isVital: true };
 
 /** The answer has the number of the question. */
 export const ASK_ROLL: Subject<number> = { name: 'ask roll' };
 export const ROLL: Subject<{ readonly number: number; readonly verdict: Verdict }> = { name: 'roll' };
 
 /** Tells control, once it runs again, that it has been stuck for too long and must end the node with this message. */
-export const END_NODE: Subject<string> = { name: 'end node' };
+export const END_NODE: Subject<string> = { name: 'end node', isVital: true };
