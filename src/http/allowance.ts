@@ -1,18 +1,20 @@
-/** An amount that is used up and grows back. It may be overdrawn. */
+/** An amount that is used up and grows back. It may be overdrawn, by at most `debtMax`. */
 export class Allowance {
   readonly #most: number;
   readonly #perMs: number;
+  readonly #debtMax: number;
   #left: number;
   #atMs = -Infinity;
 
-  constructor(most: number, perSecond: number) {
+  constructor(most: number, perSecond: number, debtMax = Infinity) {
     this.#most = most;
     this.#perMs = perSecond / 1000;
+    this.#debtMax = debtMax;
     this.#left = most;
   }
 
   use(amount: number, nowMs: number): void {
-    this.#left = this.#leftAt(nowMs) - amount;
+    this.#left = Math.max(-this.#debtMax, this.#leftAt(nowMs) - amount);
     this.#atMs = nowMs;
   }
 

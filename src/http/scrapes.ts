@@ -9,6 +9,8 @@ import type { Connection } from './transport/connections.ts';
 export const SCRAPES_MAX = 8;
 /** All scrapes together may compute for two seconds at once, and for a quarter of the time in the long run. */
 const WORK_MS = { most: 2000, perSecond: 250 };
+/** A pause of the process in the middle of a step looks like work, and must not keep scrapes waiting four times as long. */
+const DEBT_MS_MAX = 2000;
 /** After so much work, other requests get their turn. */
 const SLICE_MS = 10;
 
@@ -19,7 +21,7 @@ export class Scrapes {
   readonly #host: Pick<HttpHost, 'clock' | 'kernels'>;
   readonly #parts: readonly HttpPart[];
   readonly #log: Log;
-  readonly #work = new Allowance(WORK_MS.most, WORK_MS.perSecond);
+  readonly #work = new Allowance(WORK_MS.most, WORK_MS.perSecond, DEBT_MS_MAX);
   readonly #running = new Set<{ readonly connection: Pick<Connection, 'close'> }>();
 
   constructor(host: Pick<HttpHost, 'clock' | 'kernels'>, parts: readonly HttpPart[], log: Log) {

@@ -5,22 +5,27 @@ import { Scrapes } from '../../src/http/scrapes.ts';
 import { simKernels } from '../simulation/ports/sim_kernels.ts';
 import { ManualClock } from './manual_clock.ts';
 
-test('scrapes without a pause get a quarter of the time', async () => {
+async function waitsEightSecondsAfter(stepMs: number): Promise<void> {
   const clock = new ManualClock();
   let count = 0;
   const collect = (): void => {
     count++;
-    clock.pass(4000);
+    clock.pass(stepMs);
   };
   const scrapes = new Scrapes({ clock, kernels: simKernels }, [{ collect }], console);
   const scrape = (): Promise<unknown> => Array.fromAsync(scrapes.text({ close() {} }, null));
   await scrape();
   const second = scrape();
-  // Two seconds were free. The other two are earned in eight.
   clock.pass(7999);
   await setImmediate();
   equal(count, 1);
   clock.pass(1);
-  await second;
+  await setImmediate();
   equal(count, 2);
-});
+  await second;
+}
+
+// Two seconds are free. The other two are earned in eight.
+test('scrapes without a pause get a quarter of the time', () => waitsEightSecondsAfter(4000));
+
+test('an hour for which the process stood still in a scrape is not paid back', () => waitsEightSecondsAfter(3_600_000));
