@@ -23,6 +23,11 @@ export function descriptorsForConnections(descriptorsMax: number): number {
   return descriptorsMax - Math.min(descriptorsMax / 8, KEPT_FOR_SEGMENTS_MAX);
 }
 
+/** Returns how many connections the HTTP side may have. They can come on top of the others, and so out of the logs' rest. */
+export function descriptorsForHttp(descriptorsMax: number): number {
+  return Math.max(2, Math.floor(descriptorsMax / 32));
+}
+
 const KEPT_MAX = 2048;
 /** Enough for the node's own files and a few clients. */
 const KEPT_MIN = 64;

@@ -2,6 +2,7 @@ import type { Context } from 'hono';
 import { Hono } from 'hono/tiny';
 
 import { HTTP_METRICS } from '../metrics/http_metrics.ts';
+import { descriptorLimit } from '../platform/network/descriptors.ts';
 import { messageOf } from '../platform/thrown_values.ts';
 import { Access } from './access/access.ts';
 import type { Refusal } from './access/refusal.ts';
@@ -18,7 +19,7 @@ type Served = { Bindings: Caller };
 export function startServer(host: ServerHost, parts: readonly HttpPart[]): Promise<Listening> {
   const { config, clock, log } = host;
   const rareLog = rareLogOf(log, clock);
-  const connections = new Connections(clock);
+  const connections = new Connections(clock, descriptorLimit());
   const access = new Access(host);
   const routes = parts.flatMap((part) => part.routes ?? []);
   const paths = ['/metrics', ...routes.map(({ path }) => path)];

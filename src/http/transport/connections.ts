@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 
+import { descriptorsForHttp } from '../../base/descriptor_shares.ts';
 import type { Clock, Timer } from '../../port/clock.ts';
 
 export const CONNECTIONS_MAX = 128;
@@ -24,11 +25,14 @@ type Closable = Pick<Socket, 'destroy'> & { once(event: 'close', listener: () =>
 export class Connections {
   readonly drops = new Map<DropReason, number>();
   readonly #clock: Pick<Clock, 'schedule'>;
+  readonly #openMax: number;
   /** Oldest first. */
   readonly #open = new Set<Connection>();
 
-  constructor(clock: Pick<Clock, 'schedule'>) {
+  /** @param descriptorsMax the process's limit of open files */
+  constructor(clock: Pick<Clock, 'schedule'>, descriptorsMax: number) {
     this.#clock = clock;
+    this.#openMax = Math.min(CONNECTIONS_MAX, descriptorsForHttp(descriptorsMax));
   }
 
   get size(): number {
@@ -36,7 +40,7 @@ export class Connections {
   }
 
   add(socket: Closable, address: string): Connection {
-    if (this.#open.size >= CONNECTIONS_MAX) this.#leastDeserving().close('crowded');
+    if (this.#open.size >= this.#openMax) this.#leastDeserving().close('crowded');
     const connection = new Connection(socket, address, this.#clock, (reason) => {
       this.#open.delete(connection);
       if (reason !== null) this.drops.set(reason, (this.drops.get(reason) ?? 0) + 1);

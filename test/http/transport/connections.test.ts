@@ -1,11 +1,12 @@
 import { deepEqual, equal } from 'node:assert/strict';
 import { test } from 'node:test';
+import { descriptorsForConnections } from '../../../src/base/descriptor_shares.ts';
 import { Connections, CONNECTIONS_MAX, IDLE_MS_MAX, RESPONSE_MS_MAX } from '../../../src/http/transport/connections.ts';
 import { ManualClock } from '../manual_clock.ts';
 
-function setUp() {
+function setUp(descriptorsMax = Infinity) {
   const clock = new ManualClock();
-  const connections = new Connections(clock);
+  const connections = new Connections(clock, descriptorsMax);
   const closed: string[] = [];
   const add = (address: string, name = address) =>
     connections.add({ destroy: () => closed.push(name) as never, once() {} }, address);
@@ -37,4 +38,12 @@ test('an idle connection outlasts the interval of a scraper, and its end is no f
   clock.pass(IDLE_MS_MAX - RESPONSE_MS_MAX);
   deepEqual(closed, ['slow', 'idle']);
   deepEqual([...connections.drops], [['slow', 1]]);
+});
+
+test('connections take at most a quarter of the descriptors that are kept for new segments', () => {
+  for (const descriptorsMax of [256, 1024, 4096]) {
+    const { connections, add } = setUp(descriptorsMax);
+    for (let at = 0; at < CONNECTIONS_MAX; at++) add('crowd');
+    equal(4 * connections.size, descriptorsMax - descriptorsForConnections(descriptorsMax));
+  }
 });
