@@ -50,3 +50,9 @@ export class ObservedNode {
     return this.#image;
   }
 }
+
+/** Returns the newest metadata, or null until the node has loaded it. The image is empty until then, so it has no nodes. */
+export function loadedImage(node: ObservedNode | null): MetadataImage | null {
+  const image = node?.image();
+  return image !== undefined && image.cluster.brokers.size + image.cluster.controllers.size > 0 ? image : null;
+}

@@ -3,9 +3,11 @@ import { httpUrlOf } from '../../src/config/http_config.ts';
 import type { HttpPart } from '../../src/http/http_part.ts';
 import type { ObservedNode } from '../../src/http/observed_node.ts';
 import { startServer } from '../../src/http/server.ts';
-import type { MetadataImage } from '../../src/metadata/metadata_image.ts';
+import { MetadataImage } from '../../src/metadata/metadata_image.ts';
+import { privatePartitions } from '../../src/metadata/partition_store.ts';
 import { gauge, TOPIC } from '../../src/metrics/metric.ts';
 import { createLog } from '../../src/platform/log.ts';
+import type { RegisterBrokerRecord } from '../../src/protocol/schema/metadata/register_broker_record.ts';
 import { resolveNode } from '../config/sources.ts';
 import { simKernels } from '../simulation/ports/sim_kernels.ts';
 import { ManualClock } from './manual_clock.ts';
@@ -22,14 +24,25 @@ const PART: HttpPart = {
   },
 };
 
-/** Starts the HTTP server without a node, in this thread. */
-export async function smallServer(t: TestContext, file = '', more: { parts?: HttpPart[]; image?: MetadataImage } = {}) {
+export function imageWithBroker(securityProtocol = 0): MetadataImage {
+  const image = new MetadataImage(simKernels, privatePartitions(1).store);
+  const endPoints = [{ name: 'A', host: 'a', port: 1, securityProtocol }];
+  image.cluster.registerBroker({ brokerId: 7, endPoints } as unknown as RegisterBrokerRecord);
+  return image;
+}
+
+/** Starts the HTTP server in this thread. Of a node it has only the image, which is null before the node runs. */
+export async function smallServer(
+  t: TestContext,
+  file = '',
+  more: { parts?: HttpPart[]; image?: MetadataImage | null } = {},
+) {
   const config = resolveNode(`millrace.http.listener=127.0.0.1:0\n${file}`);
   const clock = new ManualClock();
   const lines: string[] = [];
   const log = createLog({ format: 'human', thread: 'http', colour: false, write: (line) => lines.push(line) });
-  const { image, parts = [] } = more;
-  const node = image === undefined ? null : ({ image: () => image } as ObservedNode);
+  const { image = imageWithBroker(), parts = [] } = more;
+  const node = image === null ? null : ({ image: () => image } as ObservedNode);
   const server = await startServer({ config, clock, kernels: simKernels, log, node }, [...parts, PART]);
   t.after(() => {
     server.close();

@@ -1,6 +1,7 @@
 import { hostKind, isLoopback } from '../../config/address.ts';
 import { SECURITY_PROTOCOLS } from '../../protocol/security_protocols.ts';
 import type { ServerHost } from '../http_part.ts';
+import { loadedImage } from '../observed_node.ts';
 import type { Caller } from '../transport/exchange.ts';
 import type { Logins } from './logins.ts';
 import type { Refusal } from './refusal.ts';
@@ -16,14 +17,17 @@ export class Access {
 
   /** Decides on the metrics that name topics, groups or users. */
   async toNames(caller: Caller): Promise<Refusal | null> {
-    if (this.#host.config.http.hasPublicNames || !this.#isSecured()) return null;
+    if (this.#host.config.http.hasPublicNames) return null;
+    const isSecured = this.#isSecured();
+    // A scrape can last until the node has names to show.
+    if (isSecured !== true) return isSecured === null ? NOT_KNOWN : null;
     if (!hasCredentials(caller)) return { ...NO_LOGIN, why: 'log in, or set millrace.http.public.names.enable=true' };
     return this.#logIn(caller);
   }
 
   /** Decides on all that is neither health nor metrics. */
   async toPrivate(caller: Caller): Promise<Refusal | null> {
-    if (this.#isSecured()) return hasCredentials(caller) ? this.#logIn(caller) : NO_LOGIN;
+    if (this.#isSecured() === true) return hasCredentials(caller) ? this.#logIn(caller) : NO_LOGIN;
     return this.#host.config.http.servesRemoteClients || isLocal(caller) ? null : NOT_LOCAL;
   }
 
@@ -33,11 +37,16 @@ export class Access {
     return refusal?.status === 401 ? { ...refusal, headers: CHALLENGE } : refusal;
   }
 
-  /** The start file does not say everything: a controller may have no logins itself, and a listener may get them later. */
-  #isSecured(): boolean {
+  /**
+   * The start file does not say everything: a controller may have no logins itself, and a listener may get them later.
+   * Returns null while only the metadata could tell, and is not loaded.
+   */
+  #isSecured(): boolean | null {
     const { config, node } = this.#host;
-    if (config.http.isSecured || node === null) return config.http.isSecured;
-    const { cluster, configs } = node.image();
+    if (config.http.isSecured) return true;
+    const image = loadedImage(node);
+    if (image === null) return null;
+    const { cluster, configs } = image;
     return cluster.brokers.values().some(({ id, endpoints }) => {
       const stored = configs.ofBroker(id);
       return (
@@ -72,6 +81,7 @@ const NO_LOGIN: Refusal = {
   headers: CHALLENGE,
   isAnonymous: true,
 };
+const NOT_KNOWN: Refusal = { status: 503, why: 'the node has not loaded its metadata yet', isAnonymous: true };
 const NOT_LOCAL: Refusal = {
   status: 403,
   why: 'this is served only to the machine of the node, at localhost; millrace.http.remote.enable=true opens it to all',

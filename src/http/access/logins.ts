@@ -1,6 +1,5 @@
 import { HTTP_LISTENER } from '../../config/http_config.ts';
 import { userOfSubject } from '../../config/principal_rules.ts';
-import type { MetadataImage } from '../../metadata/metadata_image.ts';
 import { createDigests } from '../../platform/digests.ts';
 import { createEntropy } from '../../platform/entropy.ts';
 import { kerberos } from '../../platform/kerberos/kerberos.ts';
@@ -12,6 +11,7 @@ import { CLUSTER, Operation, Resource } from '../../security/authorizer/operatio
 import { KeyFetches } from '../../security/sasl/oauth/key_fetches.ts';
 import { Session } from '../../security/session.ts';
 import type { ServerHost } from '../http_part.ts';
+import { loadedImage } from '../observed_node.ts';
 import type { Connection } from '../transport/connections.ts';
 import type { Caller } from '../transport/exchange.ts';
 import { Credentials, type Outcome } from './credentials.ts';
@@ -44,7 +44,7 @@ export class Logins {
       kerberos,
       digests: createDigests(),
       entropy: createEntropy(),
-      users: () => this.#loadedImage(),
+      users: () => loadedImage(host.node),
       tokenSecretKey: null,
       keyFetcherOf(endpoint) {
         const fetches = new KeyFetches(endpoint, { clock, oauth });
@@ -86,7 +86,7 @@ export class Logins {
 
   #decide(outcome: Outcome, address: string, mechanism: string): Refusal | null {
     const { config, node } = this.#host;
-    const isLoaded = this.#loadedImage() !== null;
+    const isLoaded = loadedImage(node) !== null;
     if (typeof outcome !== 'string') {
       if (!isLoaded) return NOT_LOADED;
       this.#audit.loginFailed(outcome.user, address, HTTP_LISTENER, mechanism, outcome.why);
@@ -98,12 +98,6 @@ export class Logins {
     const session = new Session(outcome, address);
     if (this.#authorizer.allows(session, Operation.Describe, Resource.Cluster, CLUSTER)) return null;
     return { status: 403, why: `${outcome} needs an ACL that allows Describe on the cluster` };
-  }
-
-  /** Returns null until the node knows its users and ACLs. The image is empty until then, so it has no nodes either. */
-  #loadedImage(): MetadataImage | null {
-    const image = this.#host.node?.image();
-    return image !== undefined && image.cluster.brokers.size + image.cluster.controllers.size > 0 ? image : null;
   }
 }
 

@@ -9,13 +9,12 @@ import type { Caller } from '../../../src/http/transport/exchange.ts';
 import { MetadataImage } from '../../../src/metadata/metadata_image.ts';
 import { privatePartitions } from '../../../src/metadata/partition_store.ts';
 import { createDigests } from '../../../src/platform/digests.ts';
-import type { RegisterBrokerRecord } from '../../../src/protocol/schema/metadata/register_broker_record.ts';
 import { scramKeys } from '../../../src/security/scram_credential.ts';
 import { resolveNode } from '../../config/sources.ts';
 import { simKernels } from '../../simulation/ports/sim_kernels.ts';
 import { get } from '../http_client.ts';
 import { ManualClock } from '../manual_clock.ts';
-import { smallServer } from '../small_server.ts';
+import { imageWithBroker, smallServer } from '../small_server.ts';
 
 const sasl = (mechanism: string, module: string): string =>
   [
@@ -26,16 +25,15 @@ const sasl = (mechanism: string, module: string): string =>
 const PLAIN = sasl('PLAIN', 'plain.PlainLoginModule required user_alice="a:ä" user_root="root"');
 const ALICE = { auth: 'alice:a:ä' };
 
-function imageWithBroker(securityProtocol = 0): MetadataImage {
-  const image = new MetadataImage(simKernels, privatePartitions(1).store);
-  const endPoints = [{ name: 'A', host: 'a', port: 1, securityProtocol }];
-  image.cluster.registerBroker({ brokerId: 7, endPoints } as unknown as RegisterBrokerRecord);
-  return image;
-}
-
 test('without logins, private routes are for programs of this machine that ask for themselves', async () => {
   const statusOf = async (file: string, address: string, headers: Caller['headers']): Promise<number> => {
-    const host = { config: resolveNode(file), clock: new ManualClock(), kernels: simKernels, log: console, node: null };
+    const host = {
+      config: resolveNode(file),
+      clock: new ManualClock(),
+      kernels: simKernels,
+      log: console,
+      node: { image: imageWithBroker } as never,
+    };
     const caller = { connection: { address, peerSubject: null }, headers } as Caller;
     equal(await new Access(host).toNames(caller), null);
     return (await new Access(host).toPrivate(caller))?.status ?? 200;
@@ -92,9 +90,18 @@ test('a node without logins needs one if a broker of its cluster has them', asyn
   equal(await statusWith(imageWithBroker(3)), 401);
 });
 
+test('a scrape that begins before the node knows whether its cluster has logins gets no names', async (t) => {
+  const empty = new MetadataImage(simKernels, privatePartitions(1).store);
+  for (const image of [null, empty]) {
+    const { status, body } = await get(`${(await smallServer(t, '', { image })).url}/metrics`);
+    deepEqual([status, body.includes('orders')], [200, false]);
+  }
+  match((await get(`${(await smallServer(t, '', { image: imageWithBroker() })).url}/metrics`)).body, /orders/);
+});
+
 test('until the ACLs are loaded, only super users get in, and others get the metrics without names', async (t) => {
   const file = `${PLAIN}\nauthorizer.class.name=${STANDARD_AUTHORIZER}\nallow.everyone.if.no.acl.found=true`;
-  const { url } = await smallServer(t, `${file}\nsuper.users=User:root;User:ANONYMOUS`);
+  const { url } = await smallServer(t, `${file}\nsuper.users=User:root;User:ANONYMOUS`, { image: null });
   equal((await get(`${url}/events`, { auth: 'root:root' })).status, 200);
   equal((await get(`${url}/events`)).status, 401);
   equal((await get(`${url}/events`, ALICE)).status, 503);
