@@ -59,14 +59,16 @@ function filesOf(ports: StoragePorts, directories = ['/a', '/b']): string[] {
 }
 
 test('a crash in any disk call loses no file, and no new node starts with a part of the old ones', () => {
-  for (let after = 0, died = true; died; after++) {
+  // A power cut may spare what was not synced, so several runs go to the end.
+  for (let after = 0, completed = 0; completed < 10; after++) {
     const world = new World(after);
     const storage = new SimDisk(world);
     write(portsOn(world, storage), [...OF_NODE, ...OTHERS]);
     storage.faults.arm({ after, effect: { kind: 'kill', bytes: 10 } });
-    died = false;
+    let died = false;
     try {
       equal(setFormerNodeAside(portsOn(world, storage), config).length, 2);
+      completed++;
     } catch (thrown) {
       if (!(thrown instanceof ProcessEnded)) throw thrown;
       died = true;

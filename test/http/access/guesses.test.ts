@@ -13,3 +13,11 @@ test('failures from many addresses hold up strangers, but no address from which 
   equal(guesses.waitMs('scraper', 0), 0);
   equal(guesses.waitMs('another', 200), 0);
 });
+
+test('only the last thousand addresses with a login are remembered', () => {
+  const guesses = new Guesses();
+  for (let at = 0; at <= 1000; at++) guesses.succeeded(`user ${at}`);
+  for (let at = 0; at < FAILURES_OF_STRANGERS.most; at++) guesses.failed(`stranger ${at}`, 0);
+  equal(guesses.waitMs('user 0', 0), 200);
+  equal(guesses.waitMs('user 1', 0), 0);
+});

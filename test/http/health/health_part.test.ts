@@ -7,6 +7,7 @@ import { ASK_ROLL, HEALTH, no, ROLL, yes, type HealthReport } from '../../../src
 import { healthPart } from '../../../src/http/health/health_part.ts';
 import { HealthView, type HealthHost } from '../../../src/http/health/health_view.ts';
 import { NO_MAILBOX, type Mailbox, type Subject } from '../../../src/port/mailbox.ts';
+import { StopFlag } from '../../../src/shared-memory/stop_flag.ts';
 import { SimClock, WallTime } from '../../simulation/ports/sim_clock.ts';
 import { SimLog } from '../../simulation/ports/sim_log.ts';
 import { SimThread } from '../../simulation/ports/sim_thread.ts';
@@ -46,7 +47,7 @@ function served() {
     const response = await app.request(path);
     return `${response.status} ${await response.text()}`.trimEnd();
   };
-  return { world, events, report, get };
+  return { world, events, report, get, stop: new StopFlag(host.node!.shared.stop) };
 }
 
 const RUNNING = { phase: 'running', started: yes('started'), ready: yes('ready') } as const;
@@ -77,6 +78,13 @@ test('a shard that is stuck for ten seconds makes the node unready, but not dead
     [await get('/readyz'), await get('/livez')],
     ['503 a shard has taken no turn for 10 s', '200 alive'],
   );
+});
+
+test('a node that has failed is unready at once, whatever control has last reported', async () => {
+  const { report, get, stop } = served();
+  report(RUNNING);
+  stop.raise();
+  assert.equal(await get('/readyz'), '503 the node has failed');
 });
 
 test('no misspelling of roll gets the yes of a plain /readyz', async () => {

@@ -13,6 +13,7 @@ import { ErrorCode } from '../../../src/protocol/errors.ts';
 import type { FetchRequest } from '../../../src/protocol/schema/01_fetch.ts';
 import type { ListOffsetsRequest } from '../../../src/protocol/schema/02_list_offsets.ts';
 import { replicaState, type RowSnapshot } from '../../../src/shared-memory/partition_table.ts';
+import { ManualClock } from '../manual_clock.ts';
 
 const topicOf = (name: string, word: number): TopicImage =>
   new TopicImage(name, new Uint8Array(), uuidOfWords(1, 2, 3, word), new Int32Array(4), new Map());
@@ -106,6 +107,20 @@ test('a silent shard leaves out its groups and the sums, and its late page does 
   second.answer('moved', true);
   const { groups, totals } = await whole;
   deepEqual([groups.length, totals?.length, second.asked.at(-1)!.space, timeouts.size], [1, 2, 7, 0]);
+});
+
+test('a new leader here tells no ends until it knows which of its records are committed', async () => {
+  const row = { state: replicaState.leader, leaderEpochStartOffset: 5, highWatermark: 4 };
+  const node = {
+    table: { snapshot: (_slot: number, into: RowSnapshot) => Boolean(Object.assign(into, row)) },
+    columns: { read: (_slot: number, into: object) => Boolean(Object.assign(into, { isOf: () => true })) },
+  } as unknown as ObservedNode;
+  const own = new OwnShards(node, [], new ManualClock());
+  const topic = Object.assign(topicOf('t', 1), { slotOf: () => 0 });
+  const endOf = async () => (await own.ends([{ topic, index: 0 }]))[0]?.highWatermark;
+  equal(await endOf(), undefined);
+  row.highWatermark = 5;
+  equal(await endOf(), 5);
 });
 
 test('a group disappears as soon as its coordinator has moved, and a topic as soon as it is deleted', () => {
