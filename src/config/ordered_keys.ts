@@ -85,6 +85,11 @@ export function checkOrder(values: ConfigValues, findings: Findings): void {
       `is above half of broker.session.timeout.ms, which is ${values.number('broker.session.timeout.ms')}, ${consequence}`,
     );
   }
+  const exitMs = values.number('millrace.watchdog.exit.ms');
+  if (exitMs > 0 && exitMs < 1000) {
+    const consequence = 'so a stall of one second ends the node; choose 60000 or more';
+    findings.warn(values, 'millrace.watchdog.exit.ms', `is in milliseconds, ${consequence}`);
+  }
   const perThread = values.number('log.cleaner.dedupe.buffer.size') / Math.max(1, values.number('log.cleaner.threads'));
   if (perThread <= CLEANER_BUFFER_BYTES_MIN) {
     findings.error(values, 'log.cleaner.dedupe.buffer.size', 'must be more than 1 MiB for each of log.cleaner.threads');

@@ -194,6 +194,12 @@ test('a configuration that Kafka only warns about is accepted with a warning', (
   match(warnings.join('\n'), /broker\.heartbeat\.interval\.ms = 5000 .* is above half of broker\.session\.timeout\.ms/);
 });
 
+test('a limit of the watchdog that looks like seconds gets a warning', () => {
+  const warningsOf = (ms: number): string => resolveFile(`millrace.watchdog.exit.ms=${ms}`).warnings.join();
+  match(warningsOf(60), /is in milliseconds/);
+  equal(warningsOf(0) + warningsOf(60_000), '');
+});
+
 test('the voters are static if controller.quorum.voters is set', () => {
   equal(resolveNode('').quorum.hasStaticVoters, false);
   equal(resolveNode('controller.quorum.voters=1@[::1]:9093').quorum.hasStaticVoters, true);
