@@ -27,7 +27,8 @@ RUN mkdir -p /etc/kafka/docker /etc/kafka/secrets /mnt/shared/config /var/lib/ka
   && ln -s /usr/local/bin/millrace-entrypoint /etc/kafka/docker/run \
   && chown -R 1000:0 /var/lib/kafka \
   && chmod -R 770 /var/lib/kafka
-ENV MILLRACE_IMAGE_ROOT=/ MILLRACE_HTTP_LISTENER=0.0.0.0:9404
+# Kerberos refuses every login if it cannot write its replay cache, and /var/tmp may be read-only.
+ENV MILLRACE_IMAGE_ROOT=/ MILLRACE_HTTP_LISTENER=0.0.0.0:9404 KRB5RCACHEDIR=/dev/shm
 USER 1000:1000
 WORKDIR /var/lib/kafka
 VOLUME /var/lib/kafka/data

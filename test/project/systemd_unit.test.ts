@@ -1,4 +1,4 @@
-import { deepEqual } from 'node:assert/strict';
+import { deepEqual, doesNotMatch, match } from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,4 +15,15 @@ test('systemd accepts the unit without a complaint', { skip }, (t) => {
   const { status, stderr } = spawnSync('systemd-analyze', ['verify', path], { encoding: 'utf8' });
   // An unknown key is only a warning. Other lines are about the units of this machine.
   deepEqual([status, stderr.split('\n').filter((line) => line.includes('millrace'))], [0, []]);
+});
+
+test('no log directory can be in a /tmp that systemd deletes at each stop', () => {
+  const unit = readText('deploy/systemd/millrace.service');
+  doesNotMatch(unit, /^(?:PrivateTmp|DynamicUser)=/m);
+  match(unit, /^ProtectSystem=strict$/m);
+});
+
+test('Kerberos has a writable place for its replay cache under the unit and in a read-only container', () => {
+  match(readText('deploy/systemd/millrace.service'), /^RuntimeDirectory=(\w+)\nEnvironment=KRB5RCACHEDIR=\/run\/\1$/m);
+  match(readText('deploy/container/Dockerfile'), /^ENV .*\bKRB5RCACHEDIR=\/dev\/shm\b/m);
 });
