@@ -43,7 +43,7 @@ export const PARTITION_METRICS = {
   replicas: ofPartition('kafka_topic_partition_replicas', 'Number of replicas.'),
   replicasCount: ofPartition(
     'kafka_cluster_partition_replicascount',
-    'Number of replicas, under the name that Kafka has for it.',
+    'The replication factor. Replicas that a move adds do not count yet.',
   ),
   inSync: ofPartition('kafka_topic_partition_in_sync_replica', 'Number of in-sync replicas.'),
   isPreferred: ofPartition('kafka_topic_partition_leader_is_preferred', '1 if the first replica leads, else 0.'),

@@ -50,6 +50,7 @@ test('the metrics of a broker agree with what its clients have done', { skip: sk
   assert.notEqual((await client.produce('orders', 0, withWrongCrc(batch))).errorCode, 0);
   assert.notEqual((await client.produce('orders', 7, batch)).errorCode, 0);
   await client.batchAt('orders', 0, 0);
+  await assert.rejects(client.batchAt('orders', 0, 99));
 
   writeFileSync(keyStore, renewed.key + renewed.certificate);
   const logIn = async (password: string): Promise<void> => {
@@ -67,10 +68,11 @@ test('the metrics of a broker agree with what its clients have done', { skip: sk
     'kafka_server_brokertopicmetrics_bytesout_total{topic="orders"}': batch.length,
     'kafka_server_brokertopicmetrics_totalproducerequests_total{topic="orders"}': 5,
     'kafka_server_brokertopicmetrics_failedproducerequests_total{topic="orders"}': 2,
-    'kafka_server_brokertopicmetrics_totalfetchrequests_total{topic="orders"}': 1,
+    'kafka_server_brokertopicmetrics_totalfetchrequests_total{topic="orders"}': 2,
+    'kafka_server_brokertopicmetrics_failedfetchrequests_total{topic="orders"}': 0,
     'kafka_network_requestmetrics_requests_total{request="Produce",version="8"}': 5,
     'millrace_request_duration_seconds_count{request="Produce"}': 5,
-    'millrace_request_duration_seconds_count{request="FetchConsumer"}': 1,
+    'millrace_request_duration_seconds_count{request="FetchConsumer"}': 2,
     'kafka_topic_partition_current_offset{topic="orders",partition="1"}': 6,
     'kafka_log_log_size{topic="orders",partition="1"}': 2 * batch.length,
     'kafka_cluster_partition_underminisr{topic="orders",partition="1"}': 0,

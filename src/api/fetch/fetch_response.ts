@@ -97,8 +97,19 @@ function count(plan: FetchPlan, at: number, bytes: number, { traffic: counts }: 
   const entry = counts.entryOf(topic.id);
   counts.add(entry, traffic.fetches, 1);
   counts.add(entry, plan.replicaId >= 0 ? traffic.replicationBytesOut : traffic.bytesOut, bytes);
-  if (plan.errorCode[at] !== ErrorCode.NONE) counts.add(entry, traffic.fetchesFailed, 1);
+  const errorCode = plan.errorCode[at]!;
+  if (errorCode !== ErrorCode.NONE && !ROUTINE_ERRORS.has(errorCode)) counts.add(entry, traffic.fetchesFailed, 1);
 }
+
+/** Each change of a leader, and retention, cause these. Kafka does not count them as failures, and alerts rely on that. */
+const ROUTINE_ERRORS: ReadonlySet<number> = new Set([
+  ErrorCode.NOT_LEADER_OR_FOLLOWER,
+  ErrorCode.FENCED_LEADER_EPOCH,
+  ErrorCode.UNKNOWN_LEADER_EPOCH,
+  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  ErrorCode.INCONSISTENT_TOPIC_ID,
+  ErrorCode.OFFSET_OUT_OF_RANGE,
+]);
 
 /**
  * Copies the part of the response that precedes each piece of records into the space left in front of the piece, and

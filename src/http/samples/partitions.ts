@@ -38,7 +38,9 @@ export class PartitionSamples {
   }
 
   *write(exposition: Exposition): Iterable<void> {
-    const { counters } = this.#node;
+    const { config, counters } = this.#node;
+    // Dashboards count the brokers by these series.
+    if (!config.roles.includes('broker')) return;
     for (const [name, sum] of Object.entries({ replicas: this.#topics.length, ...this.#sums })) {
       exposition.single(REPLICATION_METRICS[name as keyof typeof REPLICATION_METRICS], sum);
     }
@@ -85,6 +87,7 @@ export class PartitionSamples {
     values[at + field.highWatermark] = row.highWatermark;
     values[at + field.logStartOffset] = row.logStartOffset;
     values[at + field.replicas] = replicas;
+    values[at + field.replicationFactor] = replicas - adding;
     values[at + field.inSync] = inSync;
     values[at + field.isPreferred] = Number(numbers.preferred === config.nodeId);
     // A replica that a move adds is not missing.
@@ -139,6 +142,7 @@ const field = {
   isUnderReplicated: 7,
   isUnderMinIsr: 8,
   isAtMinIsr: 9,
+  replicationFactor: 10,
 } as const;
 const FIELDS = Object.keys(field).length;
 
@@ -147,7 +151,7 @@ const SERIES: readonly (readonly [Metric, number])[] = [
   [PARTITION_METRICS.highWatermark, field.highWatermark],
   [PARTITION_METRICS.logStartOffset, field.logStartOffset],
   [PARTITION_METRICS.replicas, field.replicas],
-  [PARTITION_METRICS.replicasCount, field.replicas],
+  [PARTITION_METRICS.replicasCount, field.replicationFactor],
   [PARTITION_METRICS.inSync, field.inSync],
   [PARTITION_METRICS.isPreferred, field.isPreferred],
   [PARTITION_METRICS.isUnderReplicated, field.isUnderReplicated],
