@@ -63,6 +63,19 @@ test('a client may send some requests ahead, but not many', async (t) => {
   match((await get(`${url}/metrics`)).body, /dropped_connections_total\{reason="pipelined"\} 1/);
 });
 
+test('a client that ends its side after the request gets the whole response', async (t) => {
+  const large: HttpPart = {
+    *collect(exposition) {
+      exposition.begin(NAMED);
+      for (let count = 0; count < 80; count++) yield exposition.sample(count, 'x'.repeat(100_000));
+    },
+  };
+  const { url } = await smallServer(t, '', { parts: [large] });
+  const socket = await connectTo(url);
+  socket.end(request('/metrics'));
+  match((await restOf(socket)).slice(-100), /collect_failures_total 0\n\r\n0\r\n\r\n$/);
+});
+
 test('a client that does not finish its request is disconnected', async (t) => {
   const { url, clock } = await smallServer(t);
   const socket = await connectTo(url);

@@ -70,6 +70,8 @@ function createParser({ application, rareLog }: ListenerOptions, known: WeakMap<
   });
   // Node would drop the headers after its limit, and with them perhaps the one that announces a body.
   parser.maxHeadersCount = 0;
+  // Without this undocumented switch, Node cuts off the response to a client that has ended its own side, as netcat does.
+  Object.assign(parser, { httpAllowHalfOpen: true });
   return parser.on('clientError', ({ code }: NodeJS.ErrnoException, socket) => {
     const connection = known.get(socket);
     const isMalformed = code?.startsWith('HPE_') === true;
