@@ -6,6 +6,7 @@ import { rareLogOf } from '../rare_log.ts';
 export interface PostOutcome {
   /** As in HTTP, or 0 without a response. */
   readonly status: number;
+  /** Empty if the endpoint has taken everything. It can reject a part, and still respond with 200. */
   readonly why: string;
   /** From the header `Retry-After`, or 0. */
   readonly retryAfterMs: number;
@@ -62,7 +63,7 @@ export class ExportQueue {
 
   #settle(count: number, { status, why, retryAfterMs }: PostOutcome): void {
     const isSent = status >= 200 && status < 300;
-    if (!isSent) this.#log.warn(`cannot send ${this.#signal} to millrace.otlp.endpoint`, { why });
+    if (why !== '') this.#log.warn(`cannot send ${this.#signal} to millrace.otlp.endpoint`, { why });
     if (RETRIED.has(status) && ++this.#attempts < ATTEMPTS_MAX) {
       return this.#sendAfter(Math.min(PAUSE_MS_MAX, Math.max(retryAfterMs, 500 * 2 ** this.#attempts)));
     }

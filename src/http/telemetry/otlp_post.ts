@@ -1,5 +1,8 @@
+import type { IncomingMessage } from 'node:http';
+
 import type { OtlpConfig } from '../../config/telemetry_config.ts';
 import type { PostOutcome } from './export_queue.ts';
+import { BYTES, fieldsOf, messagesOf, tag, VARINT } from './protobuf.ts';
 
 /** Makes one request of OTLP/HTTP. It never rejects, and follows no redirect. */
 export async function postOtlp(
@@ -16,9 +19,11 @@ export async function postOtlp(
     const options = { method: 'POST', headers: { 'user-agent': 'millrace', ...headers, ...own }, signal: timeout };
     return await new Promise((resolve, reject) => {
       const sent = request(url, options, (response) => {
-        const status = response.statusCode ?? 0;
-        const retryAfterMs = 1000 * Number(response.headers['retry-after']) || 0;
-        response.on('close', () => resolve({ status, why: `HTTP status ${status}`, retryAfterMs })).resume();
+        let received = Buffer.alloc(0);
+        response.on('data', (chunk: Buffer) => {
+          if (received.length < RESPONSE_BYTES_MAX) received = Buffer.concat([received, chunk]);
+        });
+        response.on('close', () => resolve(outcomeOf(response, received)));
       });
       sent.on('error', reject).on('upgrade', (_, socket) => {
         socket.destroy();
@@ -32,3 +37,37 @@ export async function postOtlp(
     return { status: 0, why, retryAfterMs: 0 };
   }
 }
+
+function outcomeOf({ statusCode: status = 0, headers }: IncomingMessage, body: Buffer): PostOutcome {
+  const retryAfterMs = 1000 * Number(headers['retry-after']) || 0;
+  const isProtobuf = headers['content-type']?.startsWith('application/x-protobuf') === true;
+  if (status >= 200 && status < 300) {
+    const { number: rejected, message } = remarkOf(isProtobuf ? messagesOf(body, 1) : []);
+    return { status, why: rejected > 0 ? `it has rejected ${rejected} spans or values: ${message}` : '', retryAfterMs };
+  }
+  // Prometheus explains itself in plain text.
+  const isText = headers['content-type']?.startsWith('text/plain') === true;
+  const message = isText
+    ? body.toString('utf8', 0, MESSAGE_LENGTH_MAX).trim()
+    : remarkOf(isProtobuf ? [body] : []).message;
+  return { status, why: `HTTP status ${status}${message === '' ? '' : `: ${message}`}`, retryAfterMs };
+}
+
+/** Reads a `Status` or a `partial_success`, as far as it is well formed. Both have a number and then a message. */
+function remarkOf(parts: Iterable<Uint8Array>): { readonly number: number; readonly message: string } {
+  const remark = { number: 0, message: '' };
+  try {
+    for (const part of parts) {
+      for (const [found, reader] of fieldsOf(part)) {
+        if (found === tag(1, VARINT)) remark.number = Number(reader.int64());
+        else if (found === tag(2, BYTES)) remark.message = reader.string().slice(0, MESSAGE_LENGTH_MAX);
+      }
+    }
+  } catch {
+    // The HTTP status holds whatever the body is.
+  }
+  return remark;
+}
+
+const RESPONSE_BYTES_MAX = 64 * 1024;
+const MESSAGE_LENGTH_MAX = 300;

@@ -4,7 +4,7 @@ import { ExportQueue } from '../../../src/http/telemetry/export_queue.ts';
 import type { Clock } from '../../../src/port/clock.ts';
 
 /** A queue whose endpoint gives these statuses in turn, and then 200. */
-function start(statuses: number[], retryAfterMs = 0) {
+function start(statuses: number[], retryAfterMs = 0, whyOf200 = '') {
   const events: (() => void)[] = [];
   const seen = { bodies: [] as string[], pausesMs: [] as number[], warnings: 0 };
   const schedule = (delayMs: number, callback: () => void): void => {
@@ -16,7 +16,8 @@ function start(statuses: number[], retryAfterMs = 0) {
     (items, done) => {
       equal(events.length, 0, 'one request at a time');
       seen.bodies.push(Buffer.from(items).toString());
-      events.push(() => done({ status: statuses.shift() ?? 200, why: '', retryAfterMs }));
+      const status = statuses.shift() ?? 200;
+      events.push(() => done({ status, why: status === 200 ? whyOf200 : 'no', retryAfterMs }));
     },
     {
       clock: { schedule, monotonicMs: () => 0 } as unknown as Clock,
@@ -74,4 +75,16 @@ test('batches and the queue are limited in bytes', () => {
   add('a');
   run();
   deepEqual(queue.counts, { sent: 5, failed: 0, dropped: 1 });
+});
+
+test('a batch of which the endpoint rejects a part is logged, and not repeated', () => {
+  for (const [why, warnings] of [
+    ['', 0],
+    ['too old', 1],
+  ] as const) {
+    const { seen, add, run } = start([], 0, why);
+    add('a', 'b');
+    run();
+    deepEqual([seen.bodies, seen.warnings], [['ab'], warnings]);
+  }
 });

@@ -1,7 +1,7 @@
 import { deepEqual, equal } from 'node:assert/strict';
 import { test } from 'node:test';
 import { postOtlp } from '../../../src/http/telemetry/otlp_post.ts';
-import { startReceiver } from './otlp.ts';
+import { field, startReceiver } from './otlp.ts';
 
 const post = (endpoint: string, timeoutMs = 60_000) =>
   postOtlp({ endpoint, headers: {}, timeoutMs }, 'metrics', Buffer.from('a'));
@@ -21,4 +21,20 @@ test('an endpoint that hangs up, stays silent or has no TLS gives an outcome', a
   equal((await post(silent.url, 20)).why, 'no response within 20 ms');
   equal((await post(rude.url.replace('http', 'https'))).status, 0);
   equal(rude.received.length, 1);
+});
+
+test('the outcome has the reason that the endpoint gives, also if it takes a part of the request', async () => {
+  const PROTOBUF = 'application/x-protobuf';
+  const remark = (number: number): Buffer => Buffer.concat([Buffer.from([8, number]), field(2, 'too old')]);
+  for (const [status, type, body, why] of [
+    [200, PROTOBUF, field(1, remark(3)), 'it has rejected 3 spans or values: too old'],
+    [200, PROTOBUF, field(1, remark(0)), ''],
+    [200, PROTOBUF, '{}', ''],
+    [400, PROTOBUF, remark(3), 'HTTP status 400: too old'],
+    [400, 'text/plain; charset=utf-8', 'too old\n', 'HTTP status 400: too old'],
+    [502, 'text/html', '<html>', 'HTTP status 502'],
+  ] as const) {
+    using receiver = await startReceiver((response) => response.writeHead(status, { 'content-type': type }).end(body));
+    deepEqual(await post(receiver.url), { status, why, retryAfterMs: 0 });
+  }
 });
