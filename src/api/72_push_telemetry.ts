@@ -68,6 +68,7 @@ function deliver(push: PushTelemetryRequest, instance: ClientInstance, { codecs,
   // A message takes the whole buffer of a view along, so the bytes get one of their own.
   telemetry.deliver({
     client: instance.facts,
+    subscriptionId: instance.subscriptionId,
     intervalMs: instance.intervalMs,
     isLast,
     metrics: new Uint8Array(plain),

@@ -14,6 +14,8 @@ export type MatchedFact =
 
 export interface Push {
   readonly client: ClientFacts;
+  /** It changes when the client is asked for other metrics. */
+  readonly subscriptionId: number;
   readonly intervalMs: number;
   readonly isLast: boolean;
   /** Unpacked, and meant to be the `MetricsData` of OTLP. Nobody has checked that yet. */

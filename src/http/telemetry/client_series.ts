@@ -6,9 +6,10 @@ import type { Point, PushedMetrics } from './pushed_metrics.ts';
 
 interface Client {
   readonly principal: string;
+  readonly subscriptionId: number;
   /** The labels of `millrace_client_info`. */
   readonly info: readonly string[];
-  /** The values of its last push, by their labels in JSON. One text takes less memory than six. */
+  /** The values of its last push, and earlier sums, by their labels in JSON. One text takes less memory than six. */
   readonly gauges: ReadonlyMap<string, number>;
   readonly counters: ReadonlyMap<string, number>;
   readonly expiresMs: number;
@@ -31,7 +32,8 @@ export class ClientSeries {
   }
 
   /** Replaces what is shown of a client. */
-  take({ client: facts, intervalMs, isLast }: Omit<Push, 'metrics'>, pushed: PushedMetrics, nowMs: number): void {
+  take(push: Omit<Push, 'metrics'>, pushed: PushedMetrics, nowMs: number): void {
+    const { client: facts, subscriptionId, intervalMs, isLast } = push;
     if (nowMs >= this.#nextSweepMs) this.#sweep(nowMs);
     this.dropped.unsupported += pushed.unsupported;
     this.dropped.limit += pushed.surplus;
@@ -43,12 +45,18 @@ export class ClientSeries {
       return;
     }
     if (before !== undefined) this.#series -= seriesOf(before);
-    const values = this.#valuesOf(id, pushed.points, before, this.#seriesMax - this.#series - 1);
+    const space = Math.min(this.pointsMax, this.#seriesMax - this.#series - 1);
+    const values = this.#valuesOf(id, pushed.points, before, space);
+    // franz-go leaves out a sum that has not grown since its last push.
+    for (const [labels, value] of before?.subscriptionId === subscriptionId ? before.counters : []) {
+      if (values.gauges.size + values.counters.size >= space) break;
+      if (!values.counters.has(labels)) values.counters.set(labels, value);
+    }
     if (values.gauges.size + values.counters.size === 0) return void this.#clients.delete(id);
     const known = [id, facts.client_id, facts.client_software_name, facts.client_software_version, principal];
     const stated = STATED.map((key) => pushed.resourceAttribute(key)).map((text) => (text.length > 255 ? '' : text));
     const expiresMs = nowMs + Math.max(LIFE_MS_MIN, isLast ? 0 : 3 * intervalMs);
-    const client = { principal, info: [...known, ...stated], ...values, expiresMs };
+    const client = { principal, subscriptionId, info: [...known, ...stated], ...values, expiresMs };
     this.#clients.set(id, client);
     this.#series += seriesOf(client);
   }

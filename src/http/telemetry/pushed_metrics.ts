@@ -52,6 +52,11 @@ export class PushedMetrics {
     }
   }
 
+  /** Whether it has no value of any kind. */
+  get isEmpty(): boolean {
+    return this.points.length + this.unsupported + this.surplus === 0;
+  }
+
   /** Returns what the client says of itself under this key. Empty if nothing. */
   resourceAttribute(key: string): string {
     const found = [...this.#sources.values()].find(({ attributes }) => attributes.has(key));

@@ -65,9 +65,12 @@ export class TelemetryPart implements HttpPart {
     this.#pushes[pushed === null ? 'unreadable' : 'accepted']++;
     if (pushed === null) return;
     this.#series.take(push, pushed, this.#host.clock.monotonicMs());
-    if (this.#host.config.telemetry.otlp?.forwardsMetrics !== true) return;
+    if (this.#host.config.telemetry.otlp?.forwardsMetrics !== true || pushed.isEmpty) return;
     const { nodeId, clusterId } = this.#identity();
-    this.#exports!.metrics.add(() => pushed.forExport({ ...push.client, broker_id: nodeId, cluster_id: clusterId }));
+    // Prometheus tells senders apart by these two alone. Without them, all clients would write to the same series.
+    const service = { 'service.name': 'kafka-client', 'service.instance.id': push.client.client_instance_id };
+    const facts = { ...push.client, ...service, broker_id: nodeId, cluster_id: clusterId };
+    this.#exports!.metrics.add(() => pushed.forExport(facts));
   }
 
   #read({ metrics, client }: Push): PushedMetrics | null {

@@ -144,7 +144,11 @@ test('a push reaches the HTTP thread unpacked, in every codec, with what the nod
     client_source_port: String(one.socket.remotePort),
     principal: 'User:ANONYMOUS',
   };
-  deepEqual(mailbox.all(PUSHED), Array(5).fill({ client: facts, intervalMs: 100, isLast: false, metrics: METRICS }));
+  const { subscriptionId } = client().get();
+  deepEqual(
+    mailbox.all(PUSHED),
+    Array(5).fill({ client: facts, subscriptionId, intervalMs: 100, isLast: false, metrics: METRICS }),
+  );
 });
 
 test('a push with null for its metrics counts as an empty one', () => {

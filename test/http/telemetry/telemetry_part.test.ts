@@ -33,7 +33,14 @@ function start(settings = '') {
     node: { config: { nodeId: 3 }, boot: { clusterId: 'here' }, counters: { sum: () => 0 } },
   } as unknown as HttpHost);
   const push = (metrics: Uint8Array, facts: Partial<ClientFacts> = {}, more: Partial<Push> = {}): void =>
-    void mailbox.send(PUSHED, { client: { ...FACTS, ...facts }, intervalMs: 1000, isLast: false, metrics, ...more });
+    void mailbox.send(PUSHED, {
+      client: { ...FACTS, ...facts },
+      subscriptionId: 1,
+      intervalMs: 1000,
+      isLast: false,
+      metrics,
+      ...more,
+    });
   /** Returns the samples whose names begin so, without the prefix and without empty labels. */
   const shown = (prefix: string, showsPrivate = true): string[] => {
     const exposition = new Exposition(encodeText, showsPrivate);
@@ -72,6 +79,19 @@ test('a push replaces the one before, but deltas add up', () => {
     'total{name="d",client_instance_id="one"} 10',
   ]);
   deepEqual(shown('telemetry_series'), [' 3']);
+});
+
+test('a sum that a push leaves out stays, until its place is needed or the subscription changes', () => {
+  const { push, shown } = start('millrace.telemetry.series.max=8');
+  const counted = metricsData({}, sum('c', 'cumulative', point(5)));
+  push(counted);
+  push(gauges(0));
+  deepEqual(shown('client_metric_'), ['total{name="c",client_instance_id="one"} 5']);
+  push(gauges(2));
+  deepEqual([shown('client_metric_total'), shown('telemetry_series')], [[], [' 3']]);
+  push(counted);
+  push(gauges(0), {}, { subscriptionId: 2 });
+  deepEqual(shown('client_'), []);
 });
 
 test('a client is shown for three intervals, and for a minute after its last push or a short interval', () => {
@@ -131,12 +151,23 @@ test('pushes are forwarded unchanged, under one resource in which the node has t
     `millrace.otlp.endpoint=${receiver.url}/base/\nmillrace.otlp.headers=Authorization=Basic%20a==`,
   );
   const metrics = [gauge('a', point(1)), field(2, field(1, 'h'), field(9, field(1)))];
-  const resource = { group_id: 'g', principal: 'User:admin', client_software_version: '9' };
+  const resource = { group_id: 'g', principal: 'User:admin', client_software_version: '9', 'service.name': 'millrace' };
+  push(gauges(0), { client_instance_id: 'idle' });
   push(Buffer.concat(metrics.map((metric) => metricsData(resource, metric))));
   const request = await receiver.until('metrics', (all) => (all.length > 0 ? all : undefined));
   deepEqual(at(request, 1, 2), metrics);
   const known = Object.entries(FACTS).filter(([, value]) => value !== '');
-  deepEqual(pairsAt(request, 1, 1, 1), [['group_id', 'g'], ...known, ['broker_id', '3'], ['cluster_id', 'here']]);
+  const service = [
+    ['service.name', 'kafka-client'],
+    ['service.instance.id', 'one'],
+  ];
+  deepEqual(pairsAt(request, 1, 1, 1), [
+    ['group_id', 'g'],
+    ...known,
+    ...service,
+    ['broker_id', '3'],
+    ['cluster_id', 'here'],
+  ]);
   const { path, headers } = receiver.received[0]!;
   deepEqual(
     [path, headers.authorization, headers['content-type']],
