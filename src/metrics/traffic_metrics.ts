@@ -12,9 +12,15 @@ const TOPIC_TRAFFIC_METRICS = {
     'totalproducerequests',
     'Produce requests and appends of coordinators, counted once for each partition.',
   ),
-  producesFailed: ofTopic('failedproducerequests', 'Those of them whose batch was rejected before its append. Unlike in Kafka, a wrong leader, a batch that is too large or corrupt, and a full disk count.'),
+  producesFailed: ofTopic(
+    'failedproducerequests',
+    'Those of them whose batch was rejected before its append. Unlike in Kafka, a wrong leader, a batch that is too large or corrupt, and a full disk count.',
+  ),
   fetches: ofTopic('totalfetchrequests', 'Partitions in responses to Fetch requests.'),
-  fetchesFailed: ofTopic('failedfetchrequests', 'Those of them with an error, unless the client has only asked for the wrong leader, partition or offset.'),
+  fetchesFailed: ofTopic(
+    'failedfetchrequests',
+    'Those of them with an error, unless the client has only asked for the wrong leader, partition or offset.',
+  ),
 };
 
 export const TRAFFIC_METRICS = {

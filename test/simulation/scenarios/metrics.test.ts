@@ -1,6 +1,6 @@
 /** What the HTTP threads of a cluster would report. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { test, type TestContext } from 'node:test';
 import { ObservedNode } from '../../../src/http/observed_node.ts';
 import { writeController } from '../../../src/http/samples/controller.ts';
 import { PartitionSamples } from '../../../src/http/samples/partitions.ts';
@@ -9,6 +9,7 @@ import { writeTraffic } from '../../../src/http/samples/traffic.ts';
 import { Exposition } from '../../../src/metrics/exposition.ts';
 import type { Disk } from '../../../src/port/disk.ts';
 import type { ShardBoot } from '../../../src/shard/shard_boot.ts';
+import { PartitionColumns } from '../../../src/shared-memory/partition_columns.ts';
 import { LogMachine, putFile } from '../../log/log_machine.ts';
 import { samplesOf } from '../../metrics/samples.ts';
 import { copyOf } from '../operations/disk_copies.ts';
@@ -21,21 +22,10 @@ import { ClusterScenario } from './cluster_scenario.ts';
 const FIRST = '{topic="scenario",partition="0"}';
 
 test('only leaders report partitions, and the sums over nodes show what is missing', (t) => {
-  const shards = t.mock.method(product, 'startShard');
+  const scrape = scraper(t);
   // Control removes the first files of the metadata long before the first scrape.
   const settings = { metadataSnapshotBytes: 500, metadataSegmentBytes: 500, metadataRetentionBytes: 0 };
   using scenario = new ClusterScenario({ partitions: 3, hasTopicCycle: true, settings });
-  const scrape = ({ config, disk }: SimNode): Map<string, number> => {
-    const boots = shards.mock.calls.map(({ arguments: [, boot] }) => boot as ShardBoot);
-    const boot = boots.findLast((one) => one.config.nodeId === config.nodeId)!;
-    const node = new ObservedNode(boot, { disk: copyOfMetadata(disk), kernels: simKernels });
-    const exposition = new Exposition((text) => simKernels.encodeText(text), true);
-    writeController(exposition, node);
-    new QuorumSamples(0).write(exposition, node, 1000);
-    Array.from(writeTraffic(exposition, node));
-    Array.from(new PartitionSamples(node).write(exposition));
-    return samplesOf(Buffer.concat(exposition.take()).toString());
-  };
   const valuesOf = (series: string): number[] =>
     scenario.brokers.flatMap((node) => (node.state === 'up' ? (scrape(node).get(series) ?? []) : []));
   const sumOf = (series: string): number => valuesOf(series).reduce((sum, value) => sum + value, 0);
@@ -73,6 +63,48 @@ test('only leaders report partitions, and the sums over nodes show what is missi
   assert.ok(scrape(former).get(`kafka_log_log_size${FIRST}`)! > 0);
   assert.deepEqual(scenario.world.violations, []);
 });
+
+test('a controller is not counted as a broker, and a replica that a move adds not as missing', (t) => {
+  const scrape = scraper(t);
+  using scenario = new ClusterScenario({ hasOwnController: true });
+  const counted = scenario.nodes.all.map((node) => scrape(node).has('kafka_server_replicamanager_leadercount'));
+  assert.deepEqual(counted, [false, true, true, true]);
+
+  t.mock.method(
+    PartitionColumns.prototype,
+    'readNumbers',
+    (...[, , , numbers]: Parameters<PartitionColumns['readNumbers']>) => {
+      Object.assign(numbers, { leader: scenario.partition().leader, replicas: 4, adding: 1, inSync: 3 });
+      return true;
+    },
+  );
+  const samples = scrape(scenario.broker(scenario.partition().leader));
+  const names = [
+    'topic_partition_replicas',
+    'cluster_partition_replicascount',
+    'topic_partition_under_replicated_partition',
+  ];
+  assert.deepEqual(
+    names.map((name) => samples.get(`kafka_${name}${FIRST}`)),
+    [4, 3, 0],
+  );
+});
+
+/** Call it before the nodes start. */
+function scraper(t: TestContext): (node: SimNode) => Map<string, number> {
+  const shards = t.mock.method(product, 'startShard');
+  return ({ config, disk }) => {
+    const boots = shards.mock.calls.map(({ arguments: [, boot] }) => boot as ShardBoot);
+    const boot = boots.findLast((one) => one.config.nodeId === config.nodeId)!;
+    const node = new ObservedNode(boot, { disk: copyOfMetadata(disk), kernels: simKernels });
+    const exposition = new Exposition((text) => simKernels.encodeText(text), true);
+    writeController(exposition, node);
+    new QuorumSamples(0).write(exposition, node, 1000);
+    Array.from(writeTraffic(exposition, node));
+    Array.from(new PartitionSamples(node).write(exposition));
+    return samplesOf(Buffer.concat(exposition.take()).toString());
+  };
+}
 
 /** Only the threads of a simulated node can use its disk. */
 function copyOfMetadata(original: SimDisk): Disk {
