@@ -23,8 +23,10 @@ export class Lag {
   readonly committed: number;
   records: number | null = null;
   seconds: number | null = null;
-  /** Offsets between the committed one and the start of the log. */
+  /** Offsets between `neededFrom` and the start of the log. */
   removed = 0;
+  /** The committed offset, or the end of the markers and aborted records that were seen to follow it. */
+  neededFrom: number;
   /** What the log had at the committed offset. It holds until the group commits another, or the log changes. */
   unread: Unread | null = null;
   /** True if `unread` was found below the last stable offset, where no abort can take it away. */
@@ -35,6 +37,7 @@ export class Lag {
   constructor(partition: number, committed: number) {
     this.partition = partition;
     this.committed = committed;
+    this.neededFrom = committed;
   }
 }
 
@@ -160,7 +163,10 @@ function inherit(lag: Lag, earlier: Lag | undefined, nowMs: number): void {
   if (earlier === undefined) return;
   lag.readMs = earlier.readMs;
   lag.isStable = earlier.isStable;
-  if (earlier.committed === lag.committed) lag.unread = earlier.unread;
+  if (earlier.committed === lag.committed) {
+    lag.unread = earlier.unread;
+    lag.neededFrom = earlier.neededFrom;
+  }
   const isRecent = nowMs - earlier.readMs < STAND_IN_MS_MAX;
   if (isRecent && earlier.seconds !== 0 && earlier.committed <= lag.committed) lag.seconds = earlier.seconds;
 }
@@ -192,7 +198,10 @@ function settle(lag: Lag, ends: LogEnds | null, wallMs: number): void {
     return;
   }
   const { unread, committed } = lag;
-  lag.removed = Math.max(0, ends.logStartOffset - committed);
+  if (lag.neededFrom > ends.highWatermark) lag.neededFrom = committed;
+  // A search that began behind a loss says nothing about what was lost.
+  if (unread !== null && ends.logStartOffset <= lag.neededFrom) lag.neededFrom = unread.offset;
+  lag.removed = Math.max(0, ends.logStartOffset - lag.neededFrom);
   lag.records = Math.max(0, ends.highWatermark - Math.max(unread?.offset ?? committed, ends.logStartOffset));
   const timestamp = unread?.timestamp ?? null;
   if (lag.records === 0) lag.seconds = 0;

@@ -85,6 +85,15 @@ test('what compaction has removed is not left to read', async () => {
   deepEqual(await meterOf(leader).shown(0, 2, 7), ['7/9', '2/4', '0/0']);
 });
 
+test('a marker that retention removes behind a group is no loss, but the record after it is', async () => {
+  const leader = new FakeLeader().append([ago(9)], { producerId: 7 }).mark(7);
+  const { lags } = meterOf(leader);
+  const seen = [(await lags([1]))[0]!.removed];
+  leader.append([ago(4), ago(3)]);
+  for (leader.logStartOffset of [2, 2, 3, 3, 4]) seen.push((await lags([1]))[0]!.removed);
+  deepEqual(seen, [0, 0, 0, 1, 1, 2]);
+});
+
 test('after retention, the lag begins at the start of the log, and the loss is told', async () => {
   const leader = new FakeLeader().append([ago(9), ago(9)]).append([ago(4)]);
   const { lags } = meterOf(leader);
