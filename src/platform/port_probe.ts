@@ -42,35 +42,28 @@ export function probePort(host: string, port: number, use: PortUse = 'kafka'): P
 /** Describes why `listen` has failed. */
 export function takenBy(host: string, port: number, error: NodeJS.ErrnoException, use: PortUse): PortTaken {
   const code = error.code ?? error.name;
-  return { host, port, code, message: messageOf(host, port, code, error.message, use) };
+  return { host, port, code, message: describe(host, port, code, error.message, use) };
 }
 
-function messageOf(host: string, port: number, code: string, message: string, use: PortUse): string {
+function describe(host: string, port: number, code: string, message: string, use: PortUse): string {
   const address = `${host.includes(':') ? `[${host}]` : host === '' ? '*' : host}:${port}`;
-  if (use === 'http') {
-    const remedy = 'Set millrace.http.listener to another address, or leave it empty for none.';
-    return `Cannot serve HTTP on ${address}: ${reasonOf(code)?.split('. ')[0] ?? message}. ${remedy}`;
-  }
-  return `Cannot listen on ${address}: ${reasonOf(code) ?? `${message}.`}`;
+  const [reason, remedy] = PROBLEMS[code] ?? [message, null];
+  if (use === 'http') return `Cannot serve HTTP on ${address}: ${reason}. ${HTTP_REMEDY}`;
+  return `Cannot listen on ${address}: ${reason}.${remedy === null ? '' : ` ${remedy}`}`;
 }
 
-function reasonOf(code: string): string | null {
-  switch (code) {
-    case 'EADDRINUSE':
-      return 'another process uses this port. Stop that process, or choose another port with --port or listeners.';
-    case 'EACCES':
-      return 'this user may not use this port. Choose a port from 1024 on, which needs no privilege.';
-    case 'EADDRNOTAVAIL':
-      return (
-        'it is not an address of this machine. Put an address of this machine into listeners, and the address that ' +
-        'clients use into advertised.listeners.'
-      );
-    case 'ENOTFOUND':
-      return (
-        'the host name is unknown. Put an address of this machine into listeners, or omit the host to listen on all ' +
-        'addresses.'
-      );
-    default:
-      return null;
-  }
-}
+const HTTP_REMEDY = 'Set millrace.http.listener to another address, or leave it empty for none.';
+
+/** The remedies are for the listeners of Kafka's protocol. */
+const PROBLEMS: Readonly<Record<string, readonly [reason: string, remedy: string]>> = {
+  EADDRINUSE: ['another process uses this port', 'Stop that process, or choose another port with --port or listeners.'],
+  EACCES: ['this user may not use this port', 'Choose a port from 1024 on, which needs no privilege.'],
+  EADDRNOTAVAIL: [
+    'it is not an address of this machine',
+    'Put an address of this machine into listeners, and the address that clients use into advertised.listeners.',
+  ],
+  ENOTFOUND: [
+    'the host name is unknown',
+    'Put an address of this machine into listeners, or omit the host to listen on all addresses.',
+  ],
+};
