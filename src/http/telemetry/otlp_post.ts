@@ -34,7 +34,7 @@ export async function postOtlp(
   } catch (error) {
     const { message, code } = error as NodeJS.ErrnoException;
     const why = timeout.aborted ? `no response within ${timeoutMs} ms` : message || (code ?? 'unknown error');
-    return { status: 0, why, retryAfterMs: 0 };
+    return { status: 0, why: code === 'HPE_INVALID_CONSTANT' ? NO_HTTP : why, retryAfterMs: 0 };
   }
 }
 
@@ -69,5 +69,6 @@ function remarkOf(parts: Iterable<Uint8Array>): { readonly number: number; reado
   return remark;
 }
 
+const NO_HTTP = 'it does not speak HTTP/1.1; a collector usually has gRPC on port 4317, and HTTP on 4318';
 const RESPONSE_BYTES_MAX = 64 * 1024;
 const MESSAGE_LENGTH_MAX = 300;

@@ -1,4 +1,4 @@
-import { deepEqual, equal } from 'node:assert/strict';
+import { deepEqual, equal, match } from 'node:assert/strict';
 import { test } from 'node:test';
 import { postOtlp } from '../../../src/http/telemetry/otlp_post.ts';
 import { field, startReceiver } from './otlp.ts';
@@ -21,6 +21,12 @@ test('an endpoint that hangs up, stays silent or has no TLS gives an outcome', a
   equal((await post(silent.url, 20)).why, 'no response within 20 ms');
   equal((await post(rude.url.replace('http', 'https'))).status, 0);
   equal(rude.received.length, 1);
+});
+
+test('a port for gRPC is recognised', async () => {
+  const settingsOfHttp2 = Buffer.from('000000040000000000', 'hex');
+  using grpc = await startReceiver((response) => response.socket!.end(settingsOfHttp2));
+  match((await post(grpc.url)).why, /HTTP on 4318/);
 });
 
 test('the outcome has the reason that the endpoint gives, also if it takes a part of the request', async () => {
