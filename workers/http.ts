@@ -7,6 +7,7 @@ import { buildParts } from '../src/http/parts.ts';
 import { rareLogOf } from '../src/http/rare_log.ts';
 import { startServer } from '../src/http/server.ts';
 import { useLightGlobals } from '../src/http/transport/light_globals.ts';
+import type { Listening } from '../src/http/transport/listener.ts';
 import type { HttpProgramBoot, HttpThreadEvent } from '../src/http_thread.ts';
 import { diskOptions } from '../src/machine.ts';
 import { createClock } from '../src/platform/clock.ts';
@@ -31,11 +32,13 @@ const host = {
   mailboxes: ends.map(openMailbox),
   killProcess: ownsProcess ? () => process.kill(process.pid, 'SIGKILL') : undefined,
   node: null as ObservedNode | null,
+  listening: null as Listening | null,
 };
 host.mailboxes[0]!.receive(OBSERVED_BOOT, (boot) => (host.node = new ObservedNode(boot, host)));
 const { host: address, port } = config.http.listener!;
 startServer(host, buildParts(host)).then(
   (bound) => {
+    host.listening = bound;
     // This thread has no data to protect, and its end would make a probe restart a healthy node.
     const log = rareLogOf(host.log, host.clock);
     process.on('uncaughtException', (error) => log.error('the HTTP thread has met a bug', { why: messageOf(error) }));

@@ -8,6 +8,7 @@ import type { Kernels } from '../port/kernels.ts';
 import type { Log } from '../port/log.ts';
 import type { Mailbox } from '../port/mailbox.ts';
 import type { ObservedNode } from './observed_node.ts';
+import type { Listening } from './transport/listener.ts';
 
 /** What each part of the HTTP side works with. */
 export interface HttpHost {
@@ -21,6 +22,8 @@ export interface HttpHost {
   readonly mailboxes: readonly Mailbox[];
   /** Null until control runs, as while a node looks for its cluster. */
   readonly node: ObservedNode | null;
+  /** Null until the port is open. */
+  readonly listening: Listening | null;
   /** Ends the process without the help of control. Missing in an embedded broker, whose process is not its own. */
   readonly killProcess?: (() => void) | undefined;
 }

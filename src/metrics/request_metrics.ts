@@ -51,7 +51,7 @@ export const CLIENT_METRICS = {
   throttledTime: counter('millrace_throttle_seconds_total', 'Sum of these waits.', QUOTA),
   certificateExpiry: gauge(
     'millrace_certificate_expiry_timestamp_seconds',
-    'When the first of the certificates that the listener presents expires, in seconds since 1970.',
+    'When the first of the certificates that the listener presents expires, in seconds since 1970. The HTTP side has the name HTTP.',
     LISTENER,
   ),
 };

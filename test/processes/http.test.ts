@@ -111,6 +111,10 @@ test('an embedded broker serves HTTPS to the users who may describe the cluster,
     (await get(`${broker.httpUrl}/events`, { ca: broker.ca!, auth })).status;
   deepEqual([await statusOf(null), await statusOf('watcher:secret'), await statusOf('other:secret')], [401, 200, 403]);
   equal(await statusOf('watcher:wrong'), 401);
+  const { body } = await get(`${broker.httpUrl}/metrics`, { ca: broker.ca! });
+  const expiries = [...body.matchAll(/^millrace_certificate_expiry_timestamp_seconds{listener="(\w+)"} (\d+)$/gm)];
+  deepEqual(expiries.at(-1)!.slice(1), ['HTTP', expiries[0]![2]]);
+  ok(expiries.length > 1);
   await broker.stop();
   match(lines.join(''), /http: an operation was denied .*user=User:other/);
   await rejects(statusOf(null), { code: 'ECONNREFUSED' });

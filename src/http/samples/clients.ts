@@ -1,3 +1,4 @@
+import { HTTP_LISTENER } from '../../config/http_config.ts';
 import type { Exposition } from '../../metrics/exposition.ts';
 import type { Metric } from '../../metrics/metric.ts';
 import { CLIENT_METRICS } from '../../metrics/request_metrics.ts';
@@ -8,7 +9,11 @@ import { ListenerFacts } from '../../shared-memory/listener_facts.ts';
 import type { ObservedNode } from '../observed_node.ts';
 
 /** Writes connections, logins, certificates and throttle times. */
-export function writeClients(exposition: Exposition, { config, shared, counters }: ObservedNode): void {
+export function writeClients(
+  exposition: Exposition,
+  { config, shared, counters }: ObservedNode,
+  httpExpiresMs: number | null,
+): void {
   const limits = new ConnectionLimits(shared.limits, shared.geometry.listenersMax, shared.geometry.addressEntries);
   const facts = new ListenerFacts(shared.listenerFacts);
   const each = (metric: Metric, valueOf: (listener: number) => number | null): void => {
@@ -22,6 +27,9 @@ export function writeClients(exposition: Exposition, { config, shared, counters 
   each(CLIENT_METRICS.logins, (listener) => facts.logins(listener, true));
   each(CLIENT_METRICS.loginsFailed, (listener) => facts.logins(listener, false));
   each(CLIENT_METRICS.certificateExpiry, (listener) => facts.expirySeconds(listener) || null);
+  // A listener for clients may have this name too, and no series may appear twice.
+  const isTaken = config.listeners.some(({ name }, at) => name === HTTP_LISTENER && facts.expirySeconds(at) > 0);
+  if (httpExpiresMs !== null && !isTaken) exposition.sample(httpExpiresMs / 1000, HTTP_LISTENER);
   exposition.single(CLIENT_METRICS.accepted, counters.sum(counter.connectionsAccepted));
   exposition.single(CLIENT_METRICS.refused, counters.sum(counter.connectionsRefused));
   exposition.single(CLIENT_METRICS.denied, counters.sum(counter.operationsDenied));

@@ -25,7 +25,7 @@ export function nodeSamples(host: HttpHost): HttpPart {
       threads.write(exposition, node, nowMs);
       requests.write(exposition, node, nowMs);
       quorum.write(exposition, node, nowMs);
-      writeClients(exposition, node);
+      writeClients(exposition, node, host.listening?.expiresMs() ?? null);
       writeStorage(exposition, node);
       writeController(exposition, node);
       yield* writeTraffic(exposition, node);

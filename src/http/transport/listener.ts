@@ -25,6 +25,8 @@ export interface ListenerOptions {
 
 export interface Listening {
   readonly port: number;
+  /** Returns when its certificate expires, in milliseconds since 1970. Null without a certificate. */
+  expiresMs(): number | null;
   /** Accepts no further connections. */
   close(): void;
 }
@@ -52,7 +54,11 @@ export async function listen(options: ListenerOptions): Promise<Listening> {
   if (isError(bound)) throw bound;
   await once(server.listen(bound ?? { ...(address === '' ? {} : { host: address }), port }), 'listening');
   server.on('error', (error) => rareLog.warn('cannot accept an HTTP connection', { why: messageOf(error) }));
-  return { port: (server.address() as AddressInfo).port, close: () => void server.close() };
+  const expiresMs = (): number | null => {
+    const context = tls?.current();
+    return typeof context === 'object' ? context.expiresMs : null;
+  };
+  return { port: (server.address() as AddressInfo).port, expiresMs, close: () => void server.close() };
 }
 
 /** This server never listens. It gets the connections after their TLS handshake, and `Connection` has all deadlines. */

@@ -21,7 +21,7 @@ export class TlsAcceptor {
     this.#wanted = wanted;
     this.#context = context;
     this.#expires = expires;
-    expires(expiryOf(context));
+    expires(context.expiresMs);
     // The log tells of bad files and of expiry even if no client connects.
     this.#timer = setInterval(() => this.context(), CHECK_INTERVAL_MS).unref();
   }
@@ -37,7 +37,7 @@ export class TlsAcceptor {
     this.#wanted = wanted;
     const context = wanted.current();
     if (typeof context === 'string') return context;
-    if (context !== this.#context) this.#expires(expiryOf(context));
+    if (context !== this.#context) this.#expires(context.expiresMs);
     this.#context = context;
     return null;
   }
@@ -49,9 +49,5 @@ export class TlsAcceptor {
 
 /** See `ListenerEvents.expires`. */
 type Expires = (expiresMs: number) => void;
-
-function expiryOf({ keys }: TlsContext): number {
-  return Math.min(...keys.flatMap(({ chain }) => chain.map(({ validToDate }) => validToDate.getTime())));
-}
 
 const CHECK_INTERVAL_MS = 10_000;

@@ -71,6 +71,11 @@ export class TlsContext {
     this.#context = lateTls().createSecureContext(this.#options);
   }
 
+  /** When the first of the own certificates expires, in milliseconds since 1970. */
+  get expiresMs(): number {
+    return Math.min(...this.keys.flatMap(({ chain }) => chain.map(({ validToDate }) => validToDate.getTime())));
+  }
+
   /** Performs the server's part of a handshake. */
   accept(raw: net.Socket, events: HandshakeEvents): void {
     this.#handshakes.set(raw, events);
