@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { createAuthority, issueCertificate } from '../../src/platform/tls/certificates.ts';
 import { skipOnKafka } from '../processes/broker_process.ts';
-import { hangLimitMs } from '../processes/hang_limit.ts';
+import { eventLimitMs, hangLimitMs } from '../processes/hang_limit.ts';
 import { freePort } from '../processes/kafka_process.ts';
 import { administer, clientOf, Writer, type Route } from './kubernetes/clients.ts';
 import {
@@ -23,6 +23,13 @@ import { dataOf, directoryOfClaim } from './kubernetes/pod_files.ts';
 const PASSWORD = 'a "difficult" \\ password';
 const BROKER_CONFIGS = 4;
 const FIRST_NODE_PORT = 31_090;
+const STATEFUL_SETS = `/apis/apps/v1/namespaces/${NAMESPACE}/statefulsets`;
+
+interface StatefulSet {
+  readonly metadata: { readonly generation: number };
+  readonly spec: { readonly replicas: number };
+  readonly status: Partial<Record<'observedGeneration' | 'replicas' | 'readyReplicas' | 'updatedReplicas', number>>;
+}
 
 /** A release of the chart, whose objects have its name. */
 class Release {
@@ -30,6 +37,7 @@ class Release {
   readonly #pods: LocalPods;
   readonly #name: string;
   #values: object;
+  #isInstalled = false;
 
   constructor(plane: ControlPlane, pods: LocalPods, name: string, values: object) {
     this.#plane = plane;
@@ -43,12 +51,15 @@ class Release {
     const { code, output } = await this.attempt(changes, ...flags);
     equal(code, 0, `${output}\n${this.#pods.output}`);
     this.#values = { ...this.#values, ...changes };
+    this.#isInstalled = true;
     await this.settled();
   }
 
   attempt(changes: object, ...flags: readonly string[]): ReturnType<typeof runHelm> {
     const values = { ...this.#values, ...changes };
-    return runHelm(this.#plane.directory, ['upgrade', '--install', this.#name, CHART, ...flags], values);
+    // Reading the schemas takes most of helm's time. The API server checks each object too.
+    const command = this.#isInstalled ? ['upgrade', '--disable-openapi-validation'] : ['upgrade', '--install'];
+    return runHelm(this.#plane.directory, [...command, this.#name, CHART, ...flags], values);
   }
 
   async rollBack(revision: number): Promise<void> {
@@ -57,12 +68,8 @@ class Release {
     await this.settled();
   }
 
-  async statefulSet() {
-    type Status = Partial<Record<'observedGeneration' | 'replicas' | 'readyReplicas' | 'updatedReplicas', number>>;
-    return this.#plane.ask<{ metadata: { generation: number }; spec: { replicas: number }; status: Status }>(
-      'GET',
-      this.#path,
-    );
+  statefulSet(): Promise<StatefulSet> {
+    return this.#plane.ask('GET', this.#path);
   }
 
   /** Stops all pods, as `kubectl scale` does. */
@@ -72,25 +79,27 @@ class Release {
   }
 
   get #path(): string {
-    return `/apis/apps/v1/namespaces/${NAMESPACE}/statefulsets/${this.#name}`;
+    return `${STATEFUL_SETS}/${this.#name}`;
   }
 
-  settled(): Promise<void> {
-    return until(
-      async () => {
-        const { metadata, spec, status } = await this.statefulSet();
-        const counts = [status.replicas, status.readyReplicas, status.updatedReplicas];
-        return status.observedGeneration === metadata.generation && counts.every((n = 0) => n === spec.replicas);
-      },
-      () => this.#pods.output,
-    );
+  async settled(): Promise<void> {
+    const limit = AbortSignal.timeout(eventLimitMs);
+    const states = this.#plane.watch<StatefulSet>(STATEFUL_SETS, limit, `metadata.name=${this.#name}`);
+    for await (const { metadata, spec, status } of states) {
+      const counts = [status.replicas, status.readyReplicas, status.updatedReplicas];
+      if (status.observedGeneration === metadata.generation && counts.every((n = 0) => n === spec.replicas)) return;
+    }
+    throw new Error(this.#pods.output);
   }
 }
 
-test('the chart', { timeout: 3 * hangLimitMs, skip: skipOnKafka || skipWithoutKubernetes }, async (t) => {
+const options = { timeout: 3 * hangLimitMs, skip: skipOnKafka || skipWithoutKubernetes, concurrency: true };
+
+test('the chart', options, async (t) => {
   await using plane = new ControlPlane();
   await plane.start();
   await using pods = new LocalPods(plane);
+  pods.runsPreStop = ({ name }) => name.startsWith('kafka-');
   const step = (name: string, run: () => Promise<void>): Promise<void> =>
     t.test(name, () => Promise.race([run(), pods.failure]));
   const waitFor = (check: () => unknown): Promise<void> => until(check, () => pods.output);
@@ -144,6 +153,42 @@ test('the chart', { timeout: 3 * hangLimitMs, skip: skipOnKafka || skipWithoutKu
   const outside = [0, 1, 2].map((ordinal) => `outside.test:${FIRST_NODE_PORT + ordinal}`);
   await using writer = new Writer(clientOf(outside, route, ca, 'app', PASSWORD));
 
+  // These have clusters of their own, and use the time in which the first one waits.
+  const otherModes = (async () => {
+    await step('takes its certificate from a Secret', async () => {
+      const authority = await createAuthority({ subject: 'CN=company', validDays: 90 });
+      const hosts = [`*.own-pods.${NAMESPACE}.svc.cluster.local`, `own.${NAMESPACE}.svc`];
+      const { key, certificate } = await issueCertificate(authority, { subject: 'CN=own', hosts, validDays: 90 });
+      const stringData = { 'tls.key': key, 'tls.crt': certificate, 'ca.crt': authority.certificate };
+      await plane.ask('POST', `${CORE}/secrets`, { metadata: { name: 'tls' }, stringData });
+      const security = { mode: 'certificates', tls: { secretName: 'tls' }, ...users };
+      const own = new Release(plane, pods, 'own', { ports, config, security, replicas: 2, seeds: 1 });
+      await own.apply();
+      const brokersFor = async (user: string, password: string): Promise<number> => {
+        const kafka = clientOf([`${hosts[1]}:${ports.client}`], route, authority.certificate, user, password);
+        return (await administer(kafka, (admin) => admin.describeCluster())).brokers.length;
+      };
+      await waitFor(async () => (await brokersFor('app', PASSWORD)) === 2);
+      await rejects(brokersFor('app', 'wrong'), /authentication failed/i);
+      equal(await brokersFor('admin', (await dataOf(plane, 'secrets', { name: 'own' }))['admin-password']!), 2);
+      await own.stop();
+    });
+
+    await step('runs without security, and gets it after a full stop', async () => {
+      const plain = new Release(plane, pods, 'plain', { ports, config, replicas: 1, seeds: 1 });
+      await plain.apply();
+      const status = ['millrace', 'cluster', 'status', '--command-config', '/etc/millrace/config/client.properties'];
+      const id = /Cluster (\S+) has 1 node/.exec(await pods.execute('plain-0', status))![1];
+      const secure = { security: { mode: 'secure' } };
+      match((await plain.attempt(secure)).output, /while the StatefulSet is scaled to 0/);
+      await plain.stop();
+      await plain.apply(secure, '--force-conflicts');
+      await pods.named('plain-0')!.runs[0]!.line((line) => line.includes(`of cluster ${id}`));
+      await pods.named('plain-0')!.runs[0]!.line(/secure: clients need TLS/);
+      await plain.stop();
+    });
+  })();
+
   await step('forms a cluster that knows its racks, and serves a user of a Secret from outside', async () => {
     deepEqual(await idsOf(3), [1, 2, 3]);
     await writer.add('orders', 6, 3);
@@ -173,7 +218,7 @@ test('the chart', { timeout: 3 * hangLimitMs, skip: skipOnKafka || skipWithoutKu
     const before = [2, 1, 0].map((ordinal) => pods.named(`kafka-${ordinal}`)!);
     pods.beforeEnd = async (stopped) => {
       if (!before.includes(stopped)) return;
-      await waitFor(() => pods.all.filter(({ isReady }) => isReady).length === 2);
+      await waitFor(() => pods.all.filter(({ name, isReady }) => isReady && name.startsWith('kafka-')).length === 2);
       await writer.served();
     };
     // The user exists, and each further run of its hook would only take time.
@@ -217,9 +262,7 @@ test('the chart', { timeout: 3 * hangLimitMs, skip: skipOnKafka || skipWithoutKu
       const drained = [pods.named('kafka-3')!, pods.named('kafka-4')!];
       pods.beforeEnd = async ({ name }) => {
         if (!name.startsWith('kafka-drain')) return;
-        await waitFor(() =>
-          drained.every(({ runs }) => runs.some(({ output }) => output.includes('This node has left its cluster'))),
-        );
+        await waitFor(() => drained.every(({ runs }) => runs[1]?.output.includes('This node has left its cluster')));
       };
       // Helm runs the hook as it was rendered for that revision, when nothing had to be drained.
       await release.rollBack(2);
@@ -238,39 +281,5 @@ test('the chart', { timeout: 3 * hangLimitMs, skip: skipOnKafka || skipWithoutKu
     await writer.finish();
   });
 
-  await writer[Symbol.asyncDispose]();
-  pods.runsPreStop = false;
-  await release.stop();
-
-  await step('takes its certificate from a Secret', async () => {
-    const authority = await createAuthority({ subject: 'CN=company', validDays: 90 });
-    const hosts = [`*.own-pods.${NAMESPACE}.svc.cluster.local`, `own.${NAMESPACE}.svc`];
-    const { key, certificate } = await issueCertificate(authority, { subject: 'CN=own', hosts, validDays: 90 });
-    const stringData = { 'tls.key': key, 'tls.crt': certificate, 'ca.crt': authority.certificate };
-    await plane.ask('POST', `${CORE}/secrets`, { metadata: { name: 'tls' }, stringData });
-    const security = { mode: 'certificates', tls: { secretName: 'tls' }, ...users };
-    const own = new Release(plane, pods, 'own', { ports, config, security, replicas: 2, seeds: 1 });
-    await own.apply();
-    const brokersFor = async (user: string, password: string): Promise<number> => {
-      const kafka = clientOf([`${hosts[1]}:${ports.client}`], route, authority.certificate, user, password);
-      return (await administer(kafka, (admin) => admin.describeCluster())).brokers.length;
-    };
-    await waitFor(async () => (await brokersFor('app', PASSWORD)) === 2);
-    await rejects(brokersFor('app', 'wrong'), /authentication failed/i);
-    equal(await brokersFor('admin', (await dataOf(plane, 'secrets', { name: 'own' }))['admin-password']!), 2);
-    await own.stop();
-  });
-
-  await step('runs without security, and gets it after a full stop', async () => {
-    const plain = new Release(plane, pods, 'plain', { ports, config, replicas: 1, seeds: 1 });
-    await plain.apply();
-    const status = ['millrace', 'cluster', 'status', '--command-config', '/etc/millrace/config/client.properties'];
-    const id = /Cluster (\S+) has 1 node/.exec(await pods.execute('plain-0', status))![1];
-    const secure = { security: { mode: 'secure' } };
-    match((await plain.attempt(secure)).output, /while the StatefulSet is scaled to 0/);
-    await plain.stop();
-    await plain.apply(secure, '--force-conflicts');
-    await pods.named('plain-0')!.runs[0]!.line((line) => line.includes(`of cluster ${id}`));
-    await pods.named('plain-0')!.runs[0]!.line(/secure: clients need TLS/);
-  });
+  await otherModes;
 });

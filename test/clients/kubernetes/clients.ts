@@ -1,8 +1,23 @@
 import { randomUUID } from 'node:crypto';
+import { createRequire } from 'node:module';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'node:tls';
 import kafkajs, { type Admin, type Kafka } from 'kafkajs';
 import { until } from './control_plane.ts';
+
+interface RequestQueue {
+  readonly pending: readonly unknown[];
+  scheduleCheckPendingRequests: (this: RequestQueue) => void;
+}
+
+// kafkajs 2.2 looks for waiting requests each millisecond on every connection, also while there are none.
+const { prototype: queue } = createRequire(import.meta.url)('kafkajs/src/network/requestQueue') as {
+  readonly prototype: RequestQueue;
+};
+const schedule = queue.scheduleCheckPendingRequests;
+queue.scheduleCheckPendingRequests = function () {
+  if (this.pending.length > 0) schedule.call(this);
+};
 
 /** Returns where a connection to a host and a port arrives, or undefined if nowhere. */
 export type Route = (host: string, port: number) => { readonly host: string | undefined; readonly port: number };
@@ -98,7 +113,7 @@ export class Writer implements AsyncDisposable {
   async #write(): Promise<void> {
     const createPartitioner = kafkajs.Partitioners.DefaultPartitioner;
     const producer = this.#kafka.producer({ createPartitioner, allowAutoTopicCreation: false, retry: { retries: 1 } });
-    for (; !this.#isOver; await sleep(100)) {
+    for (; !this.#isOver; await sleep(200)) {
       const topicMessages = [...this.#topics].map(([topic, length]) => ({
         topic,
         messages: Array.from({ length }, (_, partition) => ({

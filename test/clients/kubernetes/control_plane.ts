@@ -2,8 +2,10 @@
 import { ok } from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { rmSync, writeFileSync } from 'node:fs';
+import type { IncomingMessage } from 'node:http';
 import { Agent, request } from 'node:https';
 import { join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createAuthority, issueCertificate } from '../../../src/platform/tls/certificates.ts';
@@ -69,6 +71,7 @@ export class ControlPlane implements AsyncDisposable {
       'listen-peer-urls': peer,
       'initial-advertise-peer-urls': peer,
       'initial-cluster': `default=${peer}`,
+      'unsafe-no-fsync': true,
     });
     const api = this.#run('kube-apiserver', {
       'etcd-servers': store,
@@ -84,6 +87,9 @@ export class ControlPlane implements AsyncDisposable {
       'service-account-key-file': certificate,
       'service-account-signing-key-file': key,
       'service-cluster-ip-range': '10.96.0.0/24',
+      'enable-priority-and-fairness': false,
+      // Without the cache, a watch never begins with an old state.
+      'watch-cache': false,
     });
     const isReady = (): Promise<boolean> => {
       ok(!api.hasExited, api.output);
@@ -127,19 +133,42 @@ export class ControlPlane implements AsyncDisposable {
     return status === 404 ? null : (JSON.parse(body) as Found);
   }
 
+  /** Yields the objects of a list as they are now, and again after each change but their removal. */
+  async *watch<Item>(path: string, signal: AbortSignal, fieldSelector = ''): AsyncGenerator<Item> {
+    const response = await this.#open('GET', `${path}?watch=1&fieldSelector=${fieldSelector}`);
+    try {
+      ok(response.statusCode === 200, `${path}: status ${response.statusCode}`);
+      for await (const line of createInterface({ input: response, signal })) {
+        const { type, object } = JSON.parse(line) as { readonly type: string; readonly object: Item };
+        ok(type !== 'ERROR', line);
+        if (type !== 'DELETED') yield object;
+      }
+      ok(signal.aborted, `the watch of ${path} has ended`);
+    } finally {
+      response.on('error', () => {}).destroy();
+    }
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     this.#agent.destroy();
     for (const program of this.#programs.toReversed()) await program[Symbol.asyncDispose]();
     rmSync(this.directory, { recursive: true, force: true });
   }
 
-  #send(method: string, path: string, body?: object): Promise<{ readonly status: number; readonly body: string }> {
+  async #send(
+    method: string,
+    path: string,
+    body?: object,
+  ): Promise<{ readonly status: number; readonly body: string }> {
+    const response = await this.#open(method, path, body);
+    return { status: response.statusCode!, body: await text(response) };
+  }
+
+  #open(method: string, path: string, body?: object): Promise<IncomingMessage> {
     const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
     const headers = { authorization: `Bearer ${this.#token}`, 'content-type': type };
     return new Promise((resolve, reject) => {
-      request({ host: '127.0.0.1', port: this.port, method, path, headers, agent: this.#agent }, (response) => {
-        text(response).then((said) => resolve({ status: response.statusCode!, body: said }), reject);
-      })
+      request({ host: '127.0.0.1', port: this.port, method, path, headers, agent: this.#agent }, resolve)
         .on('error', reject)
         .end(body && JSON.stringify(body));
     });

@@ -13,6 +13,8 @@ import { CORE, NAMESPACE, type ControlPlane } from './control_plane.ts';
 import { prepare, type Container, type Pod, type Probe, type Setting } from './pod_files.ts';
 
 const NODES = 3;
+/** A kubelet restarts a container at once, and then with this pause. */
+const BACK_OFF_MS = 10_000;
 
 export interface LocalPod {
   readonly name: string;
@@ -21,6 +23,8 @@ export interface LocalPod {
   pod: Pod;
   isReady: boolean;
   isGone: boolean;
+  /** Aborted when the API server asks for its end. */
+  readonly deletion: AbortController;
   /** Each start of its container. */
   readonly runs: ChildProgram[];
   preStop: ChildProgram | null;
@@ -34,13 +38,13 @@ export class LocalPods implements AsyncDisposable {
   /** Kubernetes learns that a pod's process has ended for good only after this. */
   beforeEnd: (pod: LocalPod) => Promise<void> = () => Promise.resolve();
   /** If all pods stop together, the last ones would wait in vain until the cluster can do without them. */
-  runsPreStop = true;
+  runsPreStop: (pod: LocalPod) => boolean = () => true;
   readonly #plane: ControlPlane;
   readonly #network = `127.${randomInt(1, 255)}.${randomInt(1, 255)}`;
   readonly #programs: ChildProgram[] = [];
   readonly #tasks: Promise<void>[] = [];
   readonly #fail: (error: unknown) => void;
-  #isOver = false;
+  readonly #end = new AbortController();
 
   constructor(plane: ControlPlane) {
     this.#plane = plane;
@@ -52,6 +56,10 @@ export class LocalPods implements AsyncDisposable {
     writeFileSync(join(bin, 'millrace'), `#!/bin/sh\nexec node '${currentLauncher()}' "$@"\n`, { mode: 0o755 });
     this.#publishNames();
     this.#tasks.push(this.#watch().catch(this.#fail));
+  }
+
+  get #isOver(): boolean {
+    return this.#end.signal.aborted;
   }
 
   named(name: string): LocalPod | undefined {
@@ -88,7 +96,8 @@ export class LocalPods implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#isOver = true;
+    this.#end.abort();
+    for (const { deletion } of this.all) deletion.abort();
     for (const program of this.#programs) program.signal('SIGKILL');
     await Promise.all([...this.#tasks, ...this.#programs.map(({ exited }) => exited)]);
   }
@@ -98,21 +107,21 @@ export class LocalPods implements AsyncDisposable {
       const labels = { 'topology.kubernetes.io/zone': `zone-${node}` };
       await this.#plane.ask('POST', '/api/v1/nodes', { metadata: { name: `node-${node}`, labels } });
     }
-    for (; !this.#isOver; await sleep(100)) {
-      for (const pod of (await this.#plane.ask<{ items: Pod[] }>('GET', `${CORE}/pods`)).items) {
-        const known = this.all.find((one) => one.pod.metadata.uid === pod.metadata.uid);
-        if (known !== undefined) known.pod = pod;
-        else this.#admit(pod);
-      }
+    for await (const pod of this.#plane.watch<Pod>(`${CORE}/pods`, this.#end.signal)) {
+      const local = this.all.find((one) => one.pod.metadata.uid === pod.metadata.uid) ?? this.#admit(pod);
+      local.pod = pod;
+      if (pod.metadata.deletionTimestamp !== undefined) local.deletion.abort();
     }
   }
 
-  #admit(pod: Pod): void {
+  #admit(pod: Pod): LocalPod {
     const address = `${this.#network}.${this.all.length + 1}`;
-    const local = { name: pod.metadata.name, address, pod, isReady: false, isGone: false, runs: [], preStop: null };
+    const state = { isReady: false, isGone: false, deletion: new AbortController(), runs: [], preStop: null };
+    const local = { name: pod.metadata.name, address, pod, ...state };
     this.all.push(local);
     this.#publishNames();
     this.#tasks.push(this.#run(local).catch(this.#fail));
+    return local;
   }
 
   async #run(local: LocalPod): Promise<void> {
@@ -124,7 +133,9 @@ export class LocalPods implements AsyncDisposable {
       equal((await program.end()).code, 0, program.output);
     }
     const container = pod.spec.containers[0]!;
-    const isDeleted = (): boolean => local.pod.metadata.deletionTimestamp !== undefined;
+    const { signal } = local.deletion;
+    const isDeleted = (): boolean => signal.aborted;
+    const pause = (ms: number): Promise<unknown> => sleep(ms, null, { signal }).catch(() => null);
     while (!isDeleted()) {
       // Each start of a container reads its variables anew.
       const setting = await this.#prepare(local, container);
@@ -135,17 +146,20 @@ export class LocalPods implements AsyncDisposable {
         await this.beforeEnd(local);
         return this.#report(local, code === 0 ? 'Succeeded' : 'Failed', false);
       }
-      for (; !program.hasExited && !isDeleted(); await sleep(200)) await this.#probe(local, container);
+      for (; !program.hasExited && !isDeleted(); await pause(local.isReady ? 1000 : 200)) {
+        await this.#probe(local, container);
+      }
       if (program.hasExited) {
         await this.#report(local, 'Running', false);
-        await sleep(1000);
+        if (local.runs.length > 1) await pause(BACK_OFF_MS);
         continue;
       }
-      if (this.runsPreStop) local.preStop = this.#spawn(container.lifecycle!.preStop.exec.command, setting);
+      if (this.runsPreStop(local)) local.preStop = this.#spawn(container.lifecycle!.preStop.exec.command, setting);
       await local.preStop?.end();
       program.signal('SIGTERM');
       await program.end();
     }
+    if (this.#isOver) return;
     local.isReady = false;
     await this.beforeEnd(local);
     local.isGone = true;
