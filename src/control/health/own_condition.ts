@@ -93,11 +93,16 @@ export class OwnCondition {
     return isCaughtUp(metadata.member) && (membershipGroup === null || isCaughtUp(membershipGroup.member));
   }
 
-  /** Returns a controller that has joined and still lacks its vote in a quorum that is too small, or null. */
+  /**
+   * Returns a controller that has joined and still lacks its vote in a quorum that is too small, or null. Only the leader
+   * judges that, because only its target counts. While a new target is rolled out, the others would wait for it in vain.
+   */
   #nextVoter(): number | null {
     const { metadata, membershipGroup } = this.#foundation;
     if (membershipGroup === null) return null;
-    for (const { voters, kraftVersion } of [metadata.log, membershipGroup.member.files]) {
+    for (const { leadership, files } of [metadata.member, membershipGroup.member]) {
+      const { voters, kraftVersion } = files;
+      if (leadership.leaderId !== this.#config.nodeId) continue;
       if (kraftVersion === 0 || voters.length >= this.#config.quorum.votersTarget) continue;
       for (const { nodeId, isController, state } of membershipGroup.image.nodes.values()) {
         const stays = state === MemberState.JOINING || state === MemberState.ACTIVE;
