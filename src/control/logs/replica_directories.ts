@@ -212,14 +212,15 @@ export class ReplicaDirectories {
   }
 
   /**
-   * The message for a process that has none of the registered directories: most likely it has the node.id of another
-   * node. To give up the directories would then be wrong, so that advice is left out while the other node is alive.
+   * The message for a process that has none of the registered directories: its disks are not mounted, or it has the
+   * node.id of another node. To give up the directories would then be wrong, so that advice is left out while the broker counts
+   * as alive.
    */
   #messageOfConflict({ id, endpoints, isFenced }: BrokerImage, missing: readonly Uuid[]): string {
     const address = endpoints.map(({ host, port }) => `${host}:${port}`).join(', ');
     const conflict =
-      `node.id=${id} belongs to the broker at ${address}, which has other log directories than this process. Set the ` +
-      `node.id of this node to a number that no other node has.`;
+      `node.id=${id} belongs to the broker at ${address}, which has other log directories than this process. If this ` +
+      `is that broker, mount its disks or correct log.dirs. Otherwise set node.id to a number that no other node has.`;
     if (!isFenced) return conflict;
     return (
       `${conflict} If this is the same broker, and all its disks are lost for good, set ` +

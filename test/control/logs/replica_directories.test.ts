@@ -184,6 +184,7 @@ test('a node that uses the node.id of another one is told so, and not to give up
     return directories.findMissing()!;
   };
   assert.match(refusalWhile(false), /^node\.id=2 belongs to the broker at other:9092/);
+  assert.match(refusalWhile(false), /mount its disks/);
   assert.doesNotMatch(refusalWhile(false), /millrace\.lost\.directories/);
   assert.match(
     refusalWhile(true),
