@@ -30,6 +30,10 @@ export function planShrink(
   if (!nodes.some((node) => ordinalOf(node, hosts) >= 0)) {
     return `No member has a host like ${hosts}. Their hosts are ${nodes.map(({ address }) => address.host).join(', ')}.`;
   }
+  const stranger = otherNodes.find((node) => ordinalOf(node, hosts) >= count);
+  if (stranger !== undefined) {
+    return `Node ${stranger.nodeId} at ${stranger.address.host} has not joined by seeds, so it cannot leave. Move its partitions and its vote, stop it, and unregister it first.`;
+  }
   const surplus = nodes.filter((node) => ordinalOf(node, hosts) >= count);
   const staying = [...nodes, ...otherNodes].filter((node) => !surplus.includes(node));
   return {

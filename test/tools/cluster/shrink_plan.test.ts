@@ -35,6 +35,17 @@ test('a pattern that fits no member is an error, and not a cluster that is small
   match(JSON.stringify(plan), /No member has a host like k\{ordinal\}.pods. Their hosts are k-7.pods/);
 });
 
+test('a broker that is no member does not pass for one that has left', () => {
+  const [member, formatted] = membersAt([
+    ['k-0', ACTIVE],
+    ['k-1', ACTIVE],
+  ]).nodes;
+  const planFor = (count: number) =>
+    planShrink({ nodes: [member!], otherNodes: [formatted!] }, { hosts: 'k-{ordinal}', count });
+  match(JSON.stringify(planFor(1)), /Node 1 at k-1 has not joined by seeds/);
+  deepEqual(planFor(2), { surplus: [], untold: [], stayingBrokers: 2 });
+});
+
 test('wrong arguments are named', async () => {
   for (const [hosts, count, reason] of [
     ['k-0', '3', /must contain \{ordinal\} once/],
