@@ -23,6 +23,7 @@ import { dataOf, directoryOfClaim } from './kubernetes/pod_files.ts';
 const PASSWORD = 'a "difficult" \\ password';
 const BROKER_CONFIGS = 4;
 const FIRST_NODE_PORT = 31_090;
+const STATUS = ['millrace', 'cluster', 'status', '--command-config', '/etc/millrace/config/client.properties'];
 const STATEFUL_SETS = `/apis/apps/v1/namespaces/${NAMESPACE}/statefulsets`;
 
 interface StatefulSet {
@@ -177,8 +178,7 @@ test('the chart', options, async (t) => {
     await step('runs without security, and gets it after a full stop', async () => {
       const plain = new Release(plane, pods, 'plain', { ports, config, replicas: 1, seeds: 1 });
       await plain.apply();
-      const status = ['millrace', 'cluster', 'status', '--command-config', '/etc/millrace/config/client.properties'];
-      const id = /Cluster (\S+) has 1 node/.exec(await pods.execute('plain-0', status))![1];
+      const id = /Cluster (\S+) has 1 node/.exec(await pods.execute('plain-0', STATUS))![1];
       const secure = { security: { mode: 'secure' } };
       match((await plain.attempt(secure)).output, /while the StatefulSet is scaled to 0/);
       await plain.stop();
@@ -204,6 +204,8 @@ test('the chart', options, async (t) => {
     });
     deepEqual(racks.map(({ configValue }) => configValue).toSorted(), ['zone-0', 'zone-1', 'zone-2']);
     equal(pods.named('kafka-0')!.pod.spec.enableServiceLinks, false);
+    // The exit code depends on how the nodes are at the moment. The login is what matters here.
+    match(await pods.execute('kafka-0', ['sh', '-c', `${STATUS.join(' ')} || true`]), /has 3 nodes/);
   });
 
   await step('its budget lets one pod be disrupted', async () => {

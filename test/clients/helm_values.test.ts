@@ -8,6 +8,7 @@ import { readProperties } from '../../src/config/properties.ts';
 import { run, scratchDirectory } from '../cli/run_command.ts';
 import { readText } from '../project/source_files.ts';
 import { CHART, runHelm } from './kubernetes/control_plane.ts';
+import type { Pod } from './kubernetes/pod_files.ts';
 import { operationsProgram } from './operations_programs.ts';
 
 const options = { skip: operationsProgram('helm').skip };
@@ -39,8 +40,24 @@ test('neither the pods nor their seeds depend on the number of replicas', option
   const [small, large] = [three, twelve].map((find) => find('ConfigMap', 'millrace-config').data['server.properties']);
   equal(large, small);
   deepEqual(twelve('Service', 'millrace-11').metadata.annotations, { dns: 'k11.test' });
-  equal(three('Service', 'millrace-pods').spec['publishNotReadyAddresses'], true);
+  for (const name of ['millrace-pods', 'millrace-0'])
+    equal(three('Service', name).spec['publishNotReadyAddresses'], true);
 });
+
+test(
+  'O1, O3, O4: pods start together, no probe ends a recovery, and a restart waits for the replicas',
+  options,
+  async () => {
+    const { spec } = (await render({}))('StatefulSet');
+    equal(spec['podManagementPolicy'], 'Parallel');
+    const { startupProbe, livenessProbe, readinessProbe, lifecycle } = (spec['template'] as Pod).spec.containers[0]!;
+    deepEqual(
+      [startupProbe, livenessProbe, readinessProbe].map((probe) => probe!.httpGet.path),
+      ['/livez', '/livez', '/readyz'],
+    );
+    match(lifecycle!.preStop.exec.command.at(-1)!, /health check .* --roll --wait 60$/m);
+  },
+);
 
 test('configs arrive in the start file as they were written', options, async () => {
   const config = { 'log.segment.bytes': 1_000_000_000, 'a.list': ['x', 'y'], 'a.flag': false, 'a.text': 'b\\c\nd=e' };

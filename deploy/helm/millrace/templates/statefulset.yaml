@@ -90,6 +90,10 @@ spec:
               export EXTERNAL_ADDRESS="$host:{{ int .Values.ports.external }}"
               {{- end }}
               {{- end }}
+              {{- if eq $mode "secure" }}
+              # client.properties names this file, so that commands in the pod can use it.
+              ln -sf /var/lib/kafka/data/millrace-ca.pem /run/millrace/ca.pem
+              {{- end }}
               # Kubernetes restarts a pod that was drained until the StatefulSet shrinks. It must not join again meanwhile.
               if [ "$ordinal" -lt "${WANTED_REPLICAS:-0}" ]; then
                 millrace reuse --config /etc/millrace/config/server.properties
@@ -110,8 +114,10 @@ spec:
             {{- if eq $mode "secure" }}
             {{- include "millrace.secretVariable" (list . "MILLRACE_CLUSTER_SECOND_SECRET" "second-cluster-secret" true) | nindent 12 }}
             {{- include "millrace.secretVariable" (list . "MILLRACE_ADMIN_PASSWORD" "admin-password" false) | nindent 12 }}
+            {{- include "millrace.secretVariable" (list . "CLIENT_PASSWORD" "admin-password" false) | nindent 12 }}
             {{- else if eq $mode "certificates" }}
             {{- include "millrace.secretVariable" (list . "NODE_PASSWORD" "node-password" false) | nindent 12 }}
+            {{- include "millrace.secretVariable" (list . "CLIENT_PASSWORD" "node-password" false) | nindent 12 }}
             {{- end }}
             {{- range .Values.extraEnv }}
             - {{ toJson . }}
