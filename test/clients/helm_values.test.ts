@@ -40,8 +40,9 @@ test('neither the pods nor their seeds depend on the number of replicas', option
   const [small, large] = [three, twelve].map((find) => find('ConfigMap', 'millrace-config').data['server.properties']);
   equal(large, small);
   deepEqual(twelve('Service', 'millrace-11').metadata.annotations, { dns: 'k11.test' });
-  for (const name of ['millrace-pods', 'millrace-0'])
+  for (const name of ['millrace-pods', 'millrace-0']) {
     equal(three('Service', name).spec['publishNotReadyAddresses'], true);
+  }
 });
 
 test(
