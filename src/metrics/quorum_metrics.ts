@@ -12,6 +12,7 @@ export const CONTROLLER_METRICS = {
     { name: 'id', bound: 'this node' },
     { name: 'address', bound: 'its first advertised listener' },
   ),
+  brokers: gauge('kafka_brokers', 'Registered brokers that are not fenced. Only the active controller reports it.'),
   isActive: ofController('activecontrollercount', '1 on the active controller, else 0.'),
   activeBrokers: ofController(
     'activebrokercount',

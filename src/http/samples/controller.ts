@@ -29,6 +29,8 @@ export function writeController(exposition: Exposition, node: ObservedNode): voi
     }
   }
   const fenced = brokers.filter(({ isFenced }) => isFenced).length;
+  // Alerts for kafka_exporter compare each series with a number, so a 0 of another node would fire them.
+  if (isActive) exposition.single(CONTROLLER_METRICS.brokers, brokers.length - fenced);
   exposition.single(CONTROLLER_METRICS.isActive, Number(isActive));
   exposition.single(CONTROLLER_METRICS.activeBrokers, brokers.length - fenced);
   exposition.single(CONTROLLER_METRICS.fencedBrokers, fenced);

@@ -56,6 +56,7 @@ test('only leaders report partitions, and the sums over nodes show what is missi
   assert.deepEqual(valuesOf(`kafka_topic_partition_leader_is_preferred${FIRST}`), [0]);
   assert.ok(sumOf('kafka_server_replicamanager_underreplicatedpartitions') >= 3);
   assert.equal(sumOf('kafka_controller_kafkacontroller_activebrokercount'), 2);
+  assert.deepEqual(valuesOf('kafka_brokers'), [2]);
 
   former.start();
   scenario.until('it follows', () => former.state === 'up' && scenario.partition().isr.length === 3);
