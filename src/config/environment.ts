@@ -36,12 +36,10 @@ export function readEnvironment(variables: Readonly<Record<string, string | unde
     if (variable === 'KAFKA_OPTS' && namesJaasFile(text)) ignored.push('KAFKA_OPTS (except for its files for logins)');
     else if (isScriptVariable(variable)) ignored.push(variable);
     else if (variable.startsWith('KAFKA_') && variable.length > 6) {
-      entries.push({
-        name: keyOf(variable.slice(6)),
-        text,
-        isSecret: false,
-        origin: { kind: 'environment', place: variable },
-      });
+      const name = keyOf(variable.slice(6));
+      // Compose makes an empty variable of one that is not set. It names no file.
+      if (text === '' && keysOfFiles.has(name)) continue;
+      entries.push({ name, text, isSecret: false, origin: { kind: 'environment', place: variable } });
     } else if (variable.startsWith('MILLRACE_') && variable.length > 9) {
       const name = `millrace.${keyOf(variable.slice(9))}`;
       entries.push({ name, text, isSecret: false, origin: { kind: 'environment', place: variable } });

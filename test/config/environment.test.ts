@@ -24,3 +24,11 @@ test('the variables that Kubernetes sets for a Service are no configs', () => {
   );
   deepEqual(ignored, []);
 });
+
+test('an empty variable for a store or its password names no file', () => {
+  const empty = { KAFKA_SSL_TRUSTSTORE_FILENAME: '', KAFKA_SSL_KEY_CREDENTIALS: '', KAFKA_SSL_KEY_PASSWORD: '' };
+  deepEqual(
+    readEnvironment(empty).entries.map(({ name }) => name),
+    ['ssl.key.password'],
+  );
+});
