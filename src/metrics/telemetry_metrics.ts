@@ -12,7 +12,7 @@ const SIGNAL = oneOf('signal', ['metrics', 'traces']);
 export const TELEMETRY_METRICS = {
   value: gauge(
     'millrace_client_metric_value',
-    'A gauge that a client has pushed. The label name holds its name, such as org.apache.kafka.producer.record.send.rate.',
+    'A gauge that a client has pushed, unless it is NaN. The label name holds its name, such as org.apache.kafka.producer.record.send.rate.',
     ...POINT_LABELS,
   ),
   total: counter('millrace_client_metric_total', 'A growing sum that a client has pushed.', ...POINT_LABELS),

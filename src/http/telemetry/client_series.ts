@@ -87,6 +87,8 @@ export class ClientSeries {
   #valuesOf(id: string, points: readonly Point[], before: Client | undefined, space: number) {
     const values = { gauges: new Map<string, number>(), counters: new Map<string, number>() };
     for (const point of points) {
+      // Java's client pushes NaN for a mean of nothing. One such series would make NaN of each sum over clients.
+      if (Number.isNaN(point.value)) continue;
       const kind = point.isCounter ? 'counters' : 'gauges';
       const labels = labelsOf(id, point);
       if (labels === null) this.dropped.unsupported++;
@@ -114,8 +116,9 @@ function seriesOf({ gauges, counters }: Client): number {
 function labelsOf(id: string, { name, attributes }: Point): string | null {
   const characters = attributes.reduce((sum, [key, value]) => sum + key.length + value.length + 2, name.length);
   if (name === '' || characters > LABEL_CHARACTERS_MAX) return null;
-  // librdkafka writes `node.id`.
+  // librdkafka writes `node.id=1`, and Java's client `node_id=node-1`.
   const byKey = new Map(attributes.map(([key, value]) => [key === 'node.id' ? 'node_id' : key, value]));
+  byKey.set('node_id', byKey.get('node_id')?.replace(/^node-/, '') ?? '');
   const others = [...byKey].filter(([key]) => !OWN_LABELS.includes(key)).map((pair) => pair.join('='));
   return JSON.stringify([name, id, ...OWN_LABELS.map((key) => byKey.get(key) ?? ''), others.toSorted().join()]);
 }
