@@ -5,6 +5,7 @@ import { TELEMETRY_METRICS } from '../../metrics/telemetry_metrics.ts';
 import { messageOf } from '../../platform/thrown_values.ts';
 import type { Log } from '../../port/log.ts';
 import { counter } from '../../shared-memory/counters.ts';
+import { Allowance } from '../allowance.ts';
 import type { HttpHost, HttpPart } from '../http_part.ts';
 import { rareLogOf } from '../rare_log.ts';
 import { ClientSeries } from './client_series.ts';
@@ -14,11 +15,18 @@ import type { Attributes } from './protobuf.ts';
 import { PushedMetrics } from './pushed_metrics.ts';
 import { encodeSpan, traceRequest } from './spans.ts';
 
+/**
+ * The time for reading pushes: at once, in the long run, and how far one push can overdraw it. Node hands over up to a
+ * thousand messages in a row, and no probe is answered meanwhile.
+ */
+const WORK_MS = { most: 500, perSecond: 250, debtMax: 5000 };
+
 /** Takes pushes and spans from the shards, for `/metrics` and for the OTLP endpoint. */
 export class TelemetryPart implements HttpPart {
   readonly #host: HttpHost;
   readonly #series: ClientSeries;
-  readonly #pushes = { accepted: 0, unreadable: 0 };
+  readonly #pushes = { accepted: 0, unreadable: 0, dropped: 0 };
+  readonly #work = new Allowance(WORK_MS.most, WORK_MS.perSecond, WORK_MS.debtMax);
   /** Null without an endpoint. */
   readonly #exports: Readonly<Record<'metrics' | 'traces', ExportQueue>> | null;
   readonly #log: Log;
@@ -30,7 +38,7 @@ export class TelemetryPart implements HttpPart {
     this.#series = new ClientSeries(seriesMax);
     this.#exports = otlp && this.#queuesFor(otlp);
     for (const mailbox of host.mailboxes.slice(1)) {
-      mailbox.receive(PUSHED, (push) => this.#takePush(push));
+      mailbox.receive(PUSHED, (push) => this.#admitPush(push));
       mailbox.receive(TRACED, (span) => this.#takeSpan(span));
     }
   }
@@ -38,7 +46,7 @@ export class TelemetryPart implements HttpPart {
   *collect(exposition: Exposition): Iterable<void> {
     const ofShards = (index: number): number => this.#host.node?.counters.sum(index) ?? 0;
     const rejected = ofShards(counter.pushesRejected);
-    const pushes = { ...this.#pushes, rejected, dropped: ofShards(counter.pushesDropped) };
+    const pushes = { ...this.#pushes, rejected, dropped: this.#pushes.dropped + ofShards(counter.pushesDropped) };
     exposition.begin(TELEMETRY_METRICS.pushes);
     for (const [result, count] of Object.entries(pushes)) exposition.sample(count, result);
     exposition.begin(TELEMETRY_METRICS.droppedPoints);
@@ -58,6 +66,15 @@ export class TelemetryPart implements HttpPart {
       metrics: queue('metrics', (items) => items),
       traces: queue('traces', (spans) => traceRequest(spans, this.#resource())),
     };
+  }
+
+  #admitPush(push: Push): void {
+    const { clock } = this.#host;
+    const beginMs = clock.monotonicMs();
+    if (this.#work.waitMs(0, beginMs) > 0) return void this.#pushes.dropped++;
+    this.#takePush(push);
+    const endMs = clock.monotonicMs();
+    this.#work.use(endMs - beginMs, endMs);
   }
 
   #takePush(push: Push): void {

@@ -199,3 +199,26 @@ test('a span continues the first trace of its records and links the others, or b
     ['/v1/traces'],
   );
 });
+
+test('pushes that take long to read are dropped, so that the thread has time for probes', () => {
+  const { mailbox, time, push, shown } = start();
+  mailbox.send(PUSHED, {
+    client: FACTS,
+    subscriptionId: 1,
+    intervalMs: 1000,
+    isLast: false,
+    get metrics() {
+      time.nowMs += 1500;
+      return gauges(1);
+    },
+  });
+  // Half a second was free. The other second is earned in four.
+  for (const laterMs of [0, 3999, 1]) {
+    time.nowMs += laterMs;
+    push(gauges(1));
+  }
+  deepEqual(
+    shown('telemetry_pushes_total').filter((line) => !line.endsWith(' 0')),
+    ['{result="accepted"} 2', '{result="dropped"} 2'],
+  );
+});
