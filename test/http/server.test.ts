@@ -36,6 +36,8 @@ test('a malformed request, or one with a body, gets one response, and nothing be
     [request('/events', `${padding}Content-Length: 1\r\n`) + 'x', /^HTTP\/1.1 400/],
     [`${request('/events', 'Transfer-Encoding: chunked\r\n')}0\r\n\r\n`, /^HTTP\/1.1 400/],
     [`${request('/events', 'Content-Length: 4\r\nTransfer-Encoding: chunked\r\n')}0\r\n\r\n`, /^HTTP\/1.1 400/],
+    [request('/events', 'Expect: more\r\nContent-Length: 1\r\n') + 'x', /^HTTP\/1.1 400/],
+    [request('/events', 'Expect: 100-continue\r\nContent-Length: 1\r\n') + 'x', /^HTTP\/1.1 400/],
     [request('/events', 'Transfer-Encoding : chunked\r\n'), /^HTTP\/1.1 400/],
     [request('/events', `Cookie: ${'x'.repeat(HEADER_BYTES_MAX)}\r\n`), /^HTTP\/1.1 431/],
     [request('http://localhost/events'), /^HTTP\/1.1 400/],

@@ -74,6 +74,10 @@ function createParser({ application, rareLog }: ListenerOptions, known: WeakMap<
       connection.close(null);
     });
   });
+  // Node would answer the header Expect by itself, past the limits, and invite or read a body.
+  for (const event of ['checkContinue', 'checkExpectation']) {
+    parser.on(event, (...both) => parser.emit('request', ...both));
+  }
   // Node would drop the headers after its limit, and with them perhaps the one that announces a body.
   parser.maxHeadersCount = 0;
   // Without this undocumented switch, Node cuts off the response to a client that has ended its own side, as netcat does.
