@@ -87,7 +87,7 @@ export function checkOrder(values: ConfigValues, findings: Findings): void {
   }
   const exitMs = values.number('millrace.watchdog.exit.ms');
   if (exitMs > 0 && exitMs < 1000) {
-    const consequence = 'so a stall of one second ends the node; choose 60000 or more';
+    const consequence = 'so a thread that is stuck for one second ends the node; choose 60000 or more';
     findings.warn(values, 'millrace.watchdog.exit.ms', `is in milliseconds, ${consequence}`);
   }
   const perThread = values.number('log.cleaner.dedupe.buffer.size') / Math.max(1, values.number('log.cleaner.threads'));
