@@ -112,6 +112,17 @@ test('a client gets the prefixes of all subscriptions that match it wholly, and 
   shard.assertIdle();
 });
 
+test('a connection remembers the name and version of its software up to 255 characters', () => {
+  const { client, subscribe } = start();
+  subscribe('a', { metrics: 'a', match: 'client_software_name=x+' });
+  const asked = [252, 253].map((length) => {
+    const one = client();
+    one.isOffered('x'.repeat(length));
+    return one.get().requestedMetrics;
+  });
+  deepEqual(asked, [['a'], []]);
+});
+
 test('an expression that RE2 lacks matches nobody, and is logged once', () => {
   const { client, subscribe, shard } = start();
   subscribe('odd', { metrics: 'a', match: 'client_id=(?!x).*' });

@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { STANDARD_AUTHORIZER } from '../../../src/config/authorizer_config.ts';
 import { Access } from '../../../src/http/access/access.ts';
 import { FAILURES_OF_ADDRESS } from '../../../src/http/access/guesses.ts';
+import type { ObservedNode } from '../../../src/http/observed_node.ts';
 import type { Caller } from '../../../src/http/transport/exchange.ts';
 import { MetadataImage } from '../../../src/metadata/metadata_image.ts';
 import { privatePartitions } from '../../../src/metadata/partition_store.ts';
@@ -157,4 +158,24 @@ test('a bearer token is a login until it expires', async (t) => {
   deepEqual([await statusOf(token), await statusOf('nonsense')], [200, 401]);
   clock.pass(3_600_000);
   equal(await statusOf(token), 401);
+});
+
+test('an unsigned token is no login if other machines can reach the HTTP listener', async () => {
+  const file = `${sasl('OAUTHBEARER', 'oauthbearer.OAuthBearerLoginModule required')}\nmillrace.sasl.oauthbearer.unsigned.enable=true`;
+  const clock = new ManualClock();
+  const parts = [{ alg: 'none' }, { sub: 'alice', exp: clock.wallMs() / 1000 + 60 }];
+  const token = `${parts.map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.')}.`;
+  const caller = {
+    connection: { address: '127.0.0.1', peerSubject: null },
+    headers: { authorization: `Bearer ${token}` },
+  };
+  // No port is opened.
+  const statusAt = async (host: string): Promise<number> => {
+    const config = resolveNode(`${file}\nmillrace.http.listener=${host}:0`);
+    const node = { image: imageWithBroker } as unknown as ObservedNode;
+    const log = { info() {}, warn() {}, error() {} };
+    const access = new Access({ config, clock, kernels: simKernels, log, node });
+    return (await access.toPrivate(caller as Caller))?.status ?? 200;
+  };
+  deepEqual([await statusAt('127.0.0.1'), await statusAt('0.0.0.0')], [200, 401]);
 });
