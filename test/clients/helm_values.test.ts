@@ -109,6 +109,7 @@ test('values that cannot work are refused, with the reason', options, async () =
     [{ ports: { http: 9092 } }, /ports are the same/],
     [{ config: { listeners: 'x' } }, /config has listeners, which the chart decides/],
     [{ config: { 'node.id': 1 } }, /config has node.id/],
+    [{ config: { 'controller.quorum.voters': '1@a:1' } }, /config has controller.quorum.voters/],
     [{ security: { mode: 'certificates' } }, /need each other/],
     [{ security: { tls: { secretName: 'tls' } } }, /need each other/],
     [{ security: { usersSecret: 'users' } }, /protect nothing/],

@@ -56,6 +56,7 @@
 {{- end -}}
 {{- if $superUsers }}{{ $_ := set $own "super.users" (join ";" $superUsers) }}{{ end -}}
 {{- $reserved := list "node.id" "broker.id" "process.roles" "millrace.secure" "millrace.cluster.secret" "millrace.http.listener" "millrace.http.tls.enable" -}}
+{{- $reserved = concat $reserved (list "controller.quorum.voters" "controller.quorum.bootstrap.servers") -}}
 {{- if .Values.rack.nodeLabel }}{{ $reserved = append $reserved "broker.rack" }}{{ end -}}
 {{- range $key, $value := .Values.config -}}
   {{- if or (hasKey $own $key) (has $key $reserved) -}}
