@@ -1,5 +1,5 @@
 import type { TopicImage } from '../../metadata/topic_image.ts';
-import type { StoredBatches, WantedBatches } from '../../shard/lag_subjects.ts';
+import type { StoredBatches, WantedBatches } from '../../shard/lag_messages.ts';
 
 export interface Partition {
   readonly topic: TopicImage;

@@ -4,7 +4,7 @@ import { ErrorCode, errorName } from '../../protocol/errors.ts';
 import { fetchRequest, fetchResponse, type FetchResponse } from '../../protocol/schema/01_fetch.ts';
 import { listOffsetsRequest, listOffsetsResponse } from '../../protocol/schema/02_list_offsets.ts';
 import type { Decoded, Encodable, Fields, Message } from '../../protocol/schema_language.ts';
-import type { StoredBatches, WantedBatches } from '../../shard/lag_subjects.ts';
+import type { StoredBatches, WantedBatches } from '../../shard/lag_messages.ts';
 import type { Leader, LogEnds, Partition } from './leader.ts';
 
 /** Sends a request to one broker. Resolves to the response, or to the reason why there is none. */

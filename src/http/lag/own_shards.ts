@@ -7,7 +7,7 @@ import {
 } from '../../coordinator/survey.ts';
 import type { Clock } from '../../port/clock.ts';
 import type { Mailbox } from '../../port/mailbox.ts';
-import { LAG_READ, LAG_READ_ANSWER, type StoredBatches, type WantedBatches } from '../../shard/lag_subjects.ts';
+import { LAG_READ, LAG_READ_ANSWER, type StoredBatches, type WantedBatches } from '../../shard/lag_messages.ts';
 import { PartitionState } from '../../shared-memory/partition_columns.ts';
 import { replicaState, RowSnapshot } from '../../shared-memory/partition_table.ts';
 import type { ObservedNode } from '../observed_node.ts';

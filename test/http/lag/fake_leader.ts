@@ -1,6 +1,6 @@
 import { gzipSync } from 'node:zlib';
 import type { Leader, LogEnds } from '../../../src/http/lag/leader.ts';
-import type { StoredBatches, WantedBatches } from '../../../src/shard/lag_subjects.ts';
+import type { StoredBatches, WantedBatches } from '../../../src/shard/lag_messages.ts';
 import { Fields } from '../../processes/wire.ts';
 
 interface BatchKind {
