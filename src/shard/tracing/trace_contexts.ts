@@ -22,6 +22,7 @@ export class TraceContexts {
   readonly #request = new ProduceRequestWalker();
   readonly #records = new RecordWalker();
   #recordsLeft = 0;
+  #plainBytesLeft = 0;
   #unpackedBytesLeft = 0;
 
   /** Reads the header `traceparent` of the request's first records. Returns null if none names a sampled trace. */
@@ -29,6 +30,7 @@ export class TraceContexts {
     const request = this.#request;
     if (!request.reset(host.arenaView, host.arenaBytes, bodyStart, bodyEnd, apiVersion)) return null;
     this.#recordsLeft = RECORDS_MAX;
+    this.#plainBytesLeft = PLAIN_BYTES_MAX;
     this.#unpackedBytesLeft = UNPACKED_BYTES_MAX;
     let found: TraceContext[] | null = null;
     while (request.nextTopic()) {
@@ -52,7 +54,9 @@ export class TraceContexts {
     const codec = codecOf(arenaView, start);
     const count = recordCountOf(arenaView, start);
     if (codec === CODEC_NONE) {
-      this.#records.reset(arenaBytes, start + RECORDS_AT, end, count, 0, 0);
+      const bytes = Math.min(end - start - RECORDS_AT, this.#plainBytesLeft);
+      this.#plainBytesLeft -= bytes;
+      this.#records.reset(arenaBytes, start + RECORDS_AT, start + RECORDS_AT + bytes, count, 0, 0);
       return true;
     }
     if (codec > CODEC_ZSTD || end - start > this.#unpackedBytesLeft || codecs.isShareUsed) return false;
@@ -89,5 +93,7 @@ const KEY = 'traceparent';
 const SAMPLED = /^00-(?!0{32})([\da-f]{32})-(?!0{16})([\da-f]{16})-[\da-f][13579bdf]$/;
 const VALUE_BYTES = 55;
 const RECORDS_MAX = 1000;
+/** One record can have millions of headers, and the size of its batch is checked only later. */
+const PLAIN_BYTES_MAX = 1024 * 1024;
 const UNPACKED_BYTES_MAX = 256 * 1024;
 const CONTEXTS_MAX = 16;

@@ -143,3 +143,9 @@ test('a span has 16 contexts at most, from the first 1,000 records and 256 KiB',
     [16, 0, 0],
   );
 });
+
+test('records that are not compressed are read for 1 MiB', () => {
+  const { send, spans } = start(1);
+  send(produceOf([parent(1), 'x'.repeat(1000 * 1024), parent(2), 'x'.repeat(24 * 1024), parent(3)]));
+  deepEqual(spans()[0]!.contexts, [context(1), context(2)]);
+});
