@@ -1,5 +1,6 @@
 import { deepEqual, equal, match } from 'node:assert/strict';
 import { test } from 'node:test';
+import { STANDARD_AUTHORIZER } from '../../src/config/authorizer_config.ts';
 import { exposesPasswords, httpUrlOf } from '../../src/config/http_config.ts';
 import { resolveFile, resolveNode } from './sources.ts';
 
@@ -44,4 +45,15 @@ test('client certificates are authentication, and TLS alone is none', () => {
   const secured = `${SSL}\nssl.client.auth=requested`;
   equal(exposesPasswords(resolveNode(secured).http), false);
   equal(exposesPasswords(resolveNode(`${secured}\nmillrace.http.listener=0.0.0.0:2`).http), true);
+});
+
+test('an authorizer alone makes a node secured, and so does a login of its own at the controllers', () => {
+  equal(resolveNode(`authorizer.class.name=${STANDARD_AUTHORIZER}\nsuper.users=User:ANONYMOUS`).http.isSecured, true);
+  const broker = [
+    'process.roles=broker\nnode.id=2\ncontroller.quorum.voters=1@a:1\ncontroller.listener.names=C',
+    'listeners=PLAINTEXT://127.0.0.1:2\nlistener.security.protocol.map=PLAINTEXT:PLAINTEXT,C:SASL_PLAINTEXT',
+    'sasl.mechanism.controller.protocol=PLAIN',
+    'listener.name.c.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username="a" password="b";',
+  ];
+  equal(resolveNode(broker.join('\n')).http.isSecured, true);
 });

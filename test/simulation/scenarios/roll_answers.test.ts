@@ -2,10 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NodeHealth } from '../../../src/control/health/node_health.ts';
 import type { NodeCondition } from '../../../src/protocol/schema/millrace/20009_describe_stalls.ts';
+import { logDirectoryState, LogDirectoryStates } from '../../../src/shared-memory/log_directory_states.ts';
 import { SimHealth } from '../sim_health.ts';
 import { ClusterScenario } from './cluster_scenario.ts';
 
-test('what another node says of itself prevents a restart, although the metadata shows nothing', (t) => {
+test('what a node says of itself prevents a restart, although the metadata shows nothing', (t) => {
   let said: Partial<NodeCondition> = {};
   const honest = Reflect.get(NodeHealth.prototype, 'condition');
   t.mock.method(NodeHealth.prototype, 'condition', function (this: NodeHealth) {
@@ -25,4 +26,7 @@ test('what another node says of itself prevents a restart, although the metadata
     said = condition;
     assert.deepEqual(all[0]!.roll(), { isOk: false, reason });
   }
+  said = {};
+  t.mock.method(LogDirectoryStates.prototype, 'state', () => logDirectoryState.full);
+  assert.equal(all[0]!.roll().reason, 'node 1 has a full log directory');
 });
