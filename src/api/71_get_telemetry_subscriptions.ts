@@ -43,7 +43,8 @@ function* respond(request: Request, host: ApiHost, id: Uuid, clientId: string): 
     errorCode: isEarly ? ErrorCode.THROTTLING_QUOTA_EXCEEDED : ErrorCode.NONE,
     clientInstanceId: id,
     subscriptionId: instance.subscriptionId,
-    acceptedCompressionTypes: [CODEC_ZSTD, CODEC_LZ4, CODEC_GZIP, CODEC_SNAPPY],
+    // Clients take the first. Only gzip needs no further library in Java, whose producer 3.9 hangs without that for zstd.
+    acceptedCompressionTypes: [CODEC_GZIP, CODEC_ZSTD, CODEC_LZ4, CODEC_SNAPPY],
     pushIntervalMs: instance.intervalMs,
     telemetryMaxBytes: host.telemetry.pushBytesMax,
     deltaTemporality: false,

@@ -162,6 +162,10 @@ test('a push reaches the HTTP thread unpacked, in every codec, with what the nod
   );
 });
 
+test('gzip is the preferred codec, because every Java client has it', () => {
+  equal(start().client().get().acceptedCompressionTypes[0], 1);
+});
+
 test('a push with null for its metrics counts as an empty one', () => {
   const { client, subscribe, mailbox } = start();
   subscribe('a', { metrics: 'a' });
