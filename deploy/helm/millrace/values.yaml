@@ -109,6 +109,7 @@ hooks:
   resources:
     requests: { cpu: 50m, memory: 128Mi }
     limits: { memory: 512Mi }
+  # A sidecar that never ends keeps a hook, and so every upgrade, from ending. Switch its injection off here.
   podAnnotations: {}
 
 podAnnotations: {}
