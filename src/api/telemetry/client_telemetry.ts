@@ -4,7 +4,7 @@ import type { ConfigsImage } from '../../metadata/configs_image.ts';
 import type { ShardPorts } from '../../port/shard_ports.ts';
 import { counter, type CounterBlock } from '../../shared-memory/counters.ts';
 import type { Request, RequestOrigin } from '../request.ts';
-import { PUSHED, type ClientFacts, type Push } from './letters.ts';
+import { PUSHED, type ClientFacts, type Push } from './telemetry_messages.ts';
 import { NO_DEMAND, Subscriptions, type Demand } from './subscriptions.ts';
 
 /** What a shard remembers of the client that has last spoken about metrics on a connection. */

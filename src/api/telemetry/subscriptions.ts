@@ -1,7 +1,7 @@
 import { configResourceType, type ConfigsImage } from '../../metadata/configs_image.ts';
 import type { Log } from '../../port/log.ts';
 import type { Pattern, Patterns } from '../../port/patterns.ts';
-import type { ClientFacts, MatchedFact } from './letters.ts';
+import type { ClientFacts, MatchedFact } from './telemetry_messages.ts';
 
 /** What all subscriptions together ask of one client. */
 export interface Demand {

@@ -1,4 +1,4 @@
-import type { Push } from '../../api/telemetry/letters.ts';
+import type { Push } from '../../api/telemetry/telemetry_messages.ts';
 import type { Exposition } from '../../metrics/exposition.ts';
 import { TELEMETRY_METRICS } from '../../metrics/telemetry_metrics.ts';
 import { LINES_A_PIECE } from '../samples/pieces.ts';

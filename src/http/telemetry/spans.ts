@@ -1,4 +1,4 @@
-import type { Span, TraceContext } from '../../api/telemetry/letters.ts';
+import type { Span, TraceContext } from '../../api/telemetry/telemetry_messages.ts';
 import { BYTES, FIXED_64, nested, newWriter, tag, VARINT, writeAttributes } from './protobuf.ts';
 import type { Attributes, Writer } from './protobuf.ts';
 

@@ -1,4 +1,4 @@
-import { PUSHED, TRACED, type Push, type Span } from '../../api/telemetry/letters.ts';
+import { PUSHED, TRACED, type Push, type Span } from '../../api/telemetry/telemetry_messages.ts';
 import type { OtlpConfig } from '../../config/telemetry_config.ts';
 import type { Exposition } from '../../metrics/exposition.ts';
 import { TELEMETRY_METRICS } from '../../metrics/telemetry_metrics.ts';

@@ -2,7 +2,7 @@ import { clientOf } from '../../api/client_identity.ts';
 import type { FetchPlan } from '../../api/fetch/fetch_plan.ts';
 import type { ApiHost } from '../../api/host.ts';
 import type { Request } from '../../api/request.ts';
-import { TRACED, type Span } from '../../api/telemetry/letters.ts';
+import { TRACED, type Span } from '../../api/telemetry/telemetry_messages.ts';
 import { ByteReader } from '../../base/bytes.ts';
 import type { OtlpConfig } from '../../config/telemetry_config.ts';
 import type { ShardPorts } from '../../port/shard_ports.ts';

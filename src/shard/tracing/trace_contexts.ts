@@ -1,6 +1,6 @@
 import type { ApiHost } from '../../api/host.ts';
 import type { Request } from '../../api/request.ts';
-import type { TraceContext } from '../../api/telemetry/letters.ts';
+import type { TraceContext } from '../../api/telemetry/telemetry_messages.ts';
 import { CodecFailure } from '../../port/codecs.ts';
 import { ProduceRequestWalker } from '../../protocol/produce_walker.ts';
 import {

@@ -1,6 +1,6 @@
 import { deepEqual, equal, match, notEqual } from 'node:assert/strict';
 import { test } from 'node:test';
-import { PUSHED } from '../../../src/api/telemetry/letters.ts';
+import { PUSHED } from '../../../src/api/telemetry/telemetry_messages.ts';
 import { ByteReader } from '../../../src/base/bytes.ts';
 import { uuidOfWords, ZERO_UUID } from '../../../src/base/uuid.ts';
 import { configResourceType } from '../../../src/metadata/configs_image.ts';

@@ -1,6 +1,6 @@
 import { deepEqual } from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ClientFacts } from '../../../src/api/telemetry/letters.ts';
+import type { ClientFacts } from '../../../src/api/telemetry/telemetry_messages.ts';
 import { ClientSeries } from '../../../src/http/telemetry/client_series.ts';
 import { PushedMetrics } from '../../../src/http/telemetry/pushed_metrics.ts';
 import { Exposition } from '../../../src/metrics/exposition.ts';

@@ -1,7 +1,7 @@
 import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { PUSHED, TRACED, type ClientFacts, type Push } from '../../../src/api/telemetry/letters.ts';
+import { PUSHED, TRACED, type ClientFacts, type Push } from '../../../src/api/telemetry/telemetry_messages.ts';
 import type { HttpHost } from '../../../src/http/http_part.ts';
 import { TelemetryPart } from '../../../src/http/telemetry/telemetry_part.ts';
 import { Exposition } from '../../../src/metrics/exposition.ts';

@@ -1,6 +1,6 @@
 import { deepEqual, equal } from 'node:assert/strict';
 import { test } from 'node:test';
-import { TRACED } from '../../../src/api/telemetry/letters.ts';
+import { TRACED } from '../../../src/api/telemetry/telemetry_messages.ts';
 import { ByteWriter } from '../../../src/base/bytes.ts';
 import { ErrorCode } from '../../../src/protocol/errors.ts';
 import { ATTRIBUTES_AT, LENGTH_AT, MAGIC_AT, RECORD_COUNT_AT, RECORDS_AT } from '../../../src/protocol/record_batch.ts';
