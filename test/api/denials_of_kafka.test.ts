@@ -18,6 +18,8 @@ const INTENDED = [
   `^DescribeUserScramCredentials .*controller listener: .*/errorCode is ${CLUSTER_AUTHORIZATION_FAILED}, not ${UNKNOWN_SERVER_ERROR}$`,
   // Millrace asks for cumulative sums.
   '^GetTelemetrySubscriptions .*: /deltaTemporality is false, not true$',
+  // Millrace prefers gzip for the metrics of clients, because Java needs no library for it.
+  '^GetTelemetrySubscriptions .*: /acceptedCompressionTypes/(0 is 1, not 4|1 is 4, not 3|2 is 3, not 1)$',
   // Kafka leaves the name empty.
   '^DescribeUserScramCredentials .*: /results/0/user is text, not $',
   // Kafka repeats the partitions of the request, as if they were being reassigned to no replicas.
