@@ -55,6 +55,12 @@ test('a malformed request, or one with a body, gets one response, and nothing be
   doesNotMatch((await get(`${url}/metrics`)).body, /path="\/(?:livez|events)"/);
 });
 
+test('a request for another protocol is answered, and is the last of its connection', async (t) => {
+  const { url } = await smallServer(t);
+  const { body, headers } = await get(`${url}/livez`, { headers: { connection: 'upgrade', upgrade: 'h2c' } });
+  equal(`${body} ${headers.connection}`, 'alive close');
+});
+
 test('a client may send some requests ahead, but not many', async (t) => {
   const { url } = await smallServer(t);
   const [modest, greedy] = [await connectTo(url), await connectTo(url)];

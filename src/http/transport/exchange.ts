@@ -26,6 +26,8 @@ export async function exchange(
   const body = response.body as AsyncIterable<Uint8Array> | Uint8Array | string | null;
   outgoing.statusCode = response.status;
   for (const [name, value] of [...COMMON_HEADERS, ...response.headers]) outgoing.setHeader(name, value);
+  // Node discards the bytes that have arrived behind such a request, and would go on in the middle of another.
+  if (headers.upgrade !== undefined) outgoing.setHeader('connection', 'close');
   if (body === null || method === 'HEAD') return void outgoing.end();
   if (typeof body === 'string' || body instanceof Uint8Array) return void outgoing.end(body);
   for await (const chunk of body) {
