@@ -30,7 +30,11 @@ export class Scrapes {
     this.#log = log;
   }
 
-  /** @param whyHidden why the reader does not see the names of topics, groups and users; null if it does */
+  /**
+   * Yields the text in pieces. Each is valid until the next one is asked for.
+   *
+   * @param whyHidden why the reader does not see the names of topics, groups and users; null if it does
+   */
   async *text(connection: Pick<Connection, 'close'>, whyHidden: string | null): AsyncGenerator<Uint8Array> {
     const { clock, kernels } = this.#host;
     const scrape = { connection };
@@ -56,7 +60,7 @@ export class Scrapes {
         const endMs = clock.monotonicMs();
         this.#work.use(endMs - beginMs, endMs);
         sliceMs += endMs - beginMs;
-        yield* exposition.take();
+        yield exposition.take();
       }
     } finally {
       this.#running.delete(scrape);

@@ -13,15 +13,13 @@ type LabelValue = string | number;
 export class Exposition {
   readonly #encodeText: EncodeText;
   readonly #showsPrivate: boolean;
-  readonly #chunks: Uint8Array[] = [];
-  /** The present chunk, and the end of what is written in it. */
+  /** The text since the last `take`, and its end. */
   #bytes = new Uint8Array(0);
+  #view = new DataView(this.#bytes.buffer);
   #end = 0;
-  /** Where the part of the chunk begins that has not been handed out. */
-  #start = 0;
   /** Null while the present metric is hidden. */
   #metric: Metric | null = null;
-  /** The line before: its start in the chunk, its suffix, and its label values. The suffix is null if there is no such line. */
+  /** The last line of `#line`: its start, its suffix, and its label values. The suffix is null if there is no such line. */
   #lineStart = 0;
   #lineSuffix: string | null = null;
   #lineValues: readonly LabelValue[] = [];
@@ -56,6 +54,19 @@ export class Exposition {
     this.#line('', labels, null, value);
   }
 
+  /** Writes a sample that differs from the one before only in its last label. Most lines of a large scrape are such. */
+  nextSample(value: number, lastLabel: number): void {
+    if (this.#metric === null) return;
+    if (this.#lineSuffix === null) return this.#line('', this.#lineValues.with(-1, lastLabel), null, value);
+    const length = this.#lengths[this.#lineValues.length - 1]!;
+    this.#reserve(length + 2 * NUMBER_BYTES_MAX);
+    this.#repeat(this.#lineStart, length);
+    this.#number(lastLabel);
+    this.#ascii('"} ');
+    this.#number(value);
+    this.#bytes[this.#end++] = LINE_END;
+  }
+
   /**
    * Writes a sample of the present histogram.
    *
@@ -71,10 +82,15 @@ export class Exposition {
     this.#line('_count', labels, null, count);
   }
 
-  /** Returns what was written since the last call. */
-  take(): Uint8Array[] {
-    this.#handOut();
-    return this.#chunks.splice(0);
+  /**
+   * Returns what was written since the last call. The next line overwrites it, because new memory for all of a large scrape
+   * would cause a full garbage collection each time.
+   */
+  take(): Uint8Array {
+    const written = this.#bytes.subarray(0, this.#end);
+    this.#end = 0;
+    this.#lineSuffix = null;
+    return written;
   }
 
   #line(suffix: string, values: readonly LabelValue[], upperBound: number | null, value: number): void {
@@ -106,8 +122,7 @@ export class Exposition {
     let index = 0;
     if (suffix === this.#lineSuffix) {
       while (index < values.length && values[index] === this.#lineValues[index]) index++;
-      bytes.copyWithin(start, this.#lineStart, this.#lineStart + lengths[index]!);
-      this.#end += lengths[index]!;
+      this.#repeat(this.#lineStart, lengths[index]!);
     } else {
       this.#ascii(name);
       this.#ascii(suffix);
@@ -169,19 +184,21 @@ export class Exposition {
     this.#end += bytes.length;
   }
 
-  /** Makes sure that the next bytes fit into the present chunk. */
-  #reserve(bytes: number): void {
-    if (this.#end + bytes <= this.#bytes.length) return;
-    this.#handOut();
-    this.#bytes = new Uint8Array(Math.max(CHUNK_BYTES, bytes));
-    this.#start = this.#end = 0;
+  /** Appends a copy of earlier text. `copyWithin` calls into C++, which costs more than the copy of one line. */
+  #repeat(from: number, length: number): void {
+    const view = this.#view;
+    const to = this.#end;
+    // The last word may copy too much, which the rest of the line overwrites.
+    for (let at = 0; at < length; at += 4) view.setInt32(to + at, view.getInt32(from + at, true), true);
+    this.#end += length;
   }
 
-  /** The receiver owns what it gets, so the next line copies nothing from there. */
-  #handOut(): void {
-    if (this.#end > this.#start) this.#chunks.push(this.#bytes.subarray(this.#start, this.#end));
-    this.#start = this.#end;
-    this.#lineSuffix = null;
+  #reserve(bytes: number): void {
+    if (this.#end + bytes <= this.#bytes.length) return;
+    const written = this.#bytes.subarray(0, this.#end);
+    this.#bytes = new Uint8Array(Math.max(FIRST_BYTES, 2 * (this.#end + bytes)));
+    this.#bytes.set(written);
+    this.#view = new DataView(this.#bytes.buffer);
   }
 }
 
@@ -193,7 +210,7 @@ function numberText(value: number): string {
   return value === Infinity ? '+Inf' : value === -Infinity ? '-Inf' : String(value);
 }
 
-const CHUNK_BYTES = 64 * 1024;
+const FIRST_BYTES = 32 * 1024;
 /** In UTF-8, for one unit of UTF-16. An escaped character takes two. */
 const BYTES_PER_CHARACTER_MAX = 3;
 /** With the punctuation around it. */

@@ -79,7 +79,7 @@ test('promtool accepts every declared metric, also those that the cluster below 
     if (metric.type === 'histogram') exposition.distribution([1], [1, 0], 1, ...labels);
     else exposition.sample(1, ...labels);
   }
-  lint(Buffer.concat(exposition.take()));
+  lint(Buffer.from(exposition.take()));
 });
 
 describe('Prometheus', { skip }, () => {

@@ -5,7 +5,7 @@ import { Exposition } from '../../src/metrics/exposition.ts';
 import { counter, gauge, histogram, PARTITION, TOPIC } from '../../src/metrics/metric.ts';
 
 const encode = (text: string) => new TextEncoder().encode(text);
-const textOf = (exposition: Exposition): string => Buffer.concat(exposition.take()).toString();
+const textOf = (exposition: Exposition): string => Buffer.from(exposition.take()).toString();
 const SIZE = gauge('size', 'Bytes.', TOPIC, PARTITION);
 
 test('a scrape has the text format of Prometheus, in which names stay text', () => {
@@ -50,7 +50,7 @@ test('metrics with private labels are left out for a reader who may not see them
   assert.equal(textOf(exposition), '');
 });
 
-test('each line is whole, whatever it shares with the one before and wherever chunks end', () => {
+test('each line is whole, whatever it shares with the one before and wherever the text is taken', () => {
   const name = fc.oneof(
     fc.constantFrom('', 'a', 'ab', '"', '€'.repeat(9000), '\\'.repeat(40_000)),
     fc.string({ unit: 'grapheme' }),
@@ -66,7 +66,9 @@ test('each line is whole, whatever it shares with the one before and wherever ch
       for (const [value, topic, partition, isTaken] of samples) {
         exposition.sample(value, topic, partition);
         if (isTaken) written += textOf(exposition);
+        exposition.nextSample(partition, value);
         expected += `size{topic=${JSON.stringify(topic)},partition="${partition}"} ${value}\n`;
+        expected += `size{topic=${JSON.stringify(topic)},partition="${value}"} ${partition}\n`;
       }
       assert.equal(written + textOf(exposition), expected);
     }),

@@ -22,10 +22,13 @@ export function* writeGroups(exposition: Exposition, groups: readonly MeasuredGr
   for (const [metric, valueOf] of BY_PARTITION) {
     if (!exposition.begin(metric)) continue;
     for (const { id, name, lags } of ofTopics) {
+      let isFirst = true;
       for (const lag of lags) {
         const value = valueOf(lag);
         if (value === null) continue;
-        exposition.sample(value, id, name, lag.partition);
+        if (isFirst) exposition.sample(value, id, name, lag.partition);
+        else exposition.nextSample(value, lag.partition);
+        isFirst = false;
         if (isPieceFull()) yield;
       }
     }

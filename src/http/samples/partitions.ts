@@ -58,10 +58,13 @@ export class PartitionSamples {
 
   #writePiece(exposition: Exposition, index: number, first: number): void {
     const end = Math.min(first + LINES_A_PIECE, this.#topics.length);
+    let lastTopic = '';
     for (let replica = first; replica < end; replica++) {
       const value = this.#values[replica * FIELDS + index]!;
       const partition = this.#values[replica * FIELDS + field.partition]! | 0;
-      if (!Number.isNaN(value)) exposition.sample(value, this.#topics[replica]!, partition);
+      if (Number.isNaN(value)) continue;
+      if (this.#topics[replica] === lastTopic) exposition.nextSample(value, partition);
+      else exposition.sample(value, (lastTopic = this.#topics[replica]!), partition);
     }
   }
 

@@ -30,9 +30,7 @@ export async function exchange(
   if (headers.upgrade !== undefined) outgoing.setHeader('connection', 'close');
   if (body === null || method === 'HEAD') return void outgoing.end();
   if (typeof body === 'string' || body instanceof Uint8Array) return void outgoing.end(body);
-  for await (const chunk of body) {
-    if (!outgoing.write(chunk) && !(await drained(incoming, outgoing))) return;
-  }
+  for await (const piece of body) if (piece.length > 0 && !(await send(piece, incoming, outgoing))) return;
   outgoing.end();
 }
 
@@ -52,18 +50,17 @@ export function refuse({ method, url, headers }: IncomingMessage, outgoing: Serv
   return url?.startsWith('/') === true ? false : answer(400, 'the path must begin with a slash; this is no proxy');
 }
 
-/** Waits until the kernel takes more. Returns false if the connection has closed. */
-function drained({ socket }: IncomingMessage, outgoing: ServerResponse): Promise<boolean> | false {
+/** Resolves once the memory of a piece is no longer needed, or to false if the connection has closed. */
+function send(piece: Uint8Array, { socket }: IncomingMessage, outgoing: ServerResponse): Promise<boolean> | false {
   if (socket.destroyed) return false;
   return new Promise((resolve) => {
     const wake = (): void => {
-      outgoing.off('drain', wake);
       socket.off('close', wake);
       resolve(!socket.destroyed);
     };
-    outgoing.on('drain', wake);
     // A response that waits behind another one hears nothing of the end.
     socket.on('close', wake);
+    outgoing.write(piece, wake);
   });
 }
 

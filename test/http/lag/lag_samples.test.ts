@@ -11,7 +11,7 @@ test('offsets that have no series count as unknown lags, beside those that could
   const lags = [{}, { records: 1 }, { records: 0, seconds: 0 }].map((known) => Object.assign(new Lag(0, 0), known));
   const exposition = new Exposition((text) => Buffer.from(text), false);
   writeTotals(exposition, shards, [{ topics: [{ lags }] } as unknown as MeasuredGroup]);
-  const samples = samplesOf(Buffer.concat(exposition.take()).toString());
+  const samples = samplesOf(Buffer.from(exposition.take()).toString());
   deepEqual(
     ['records', 'seconds'].map((unit) => samples.get(`millrace_consumergroup_lags_unknown{unit="${unit}"}`)),
     [31, 32],

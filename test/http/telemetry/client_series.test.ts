@@ -16,7 +16,7 @@ test("Java's ids of nodes are numbers as those of other clients, and its means o
   series.take({ client, subscriptionId: 1, intervalMs: 1000, isLast: false }, pushed, 0);
   const exposition = new Exposition(encodeText, true);
   Array.from(series.collect(exposition, 0));
-  const shown = Buffer.concat(exposition.take())
+  const shown = Buffer.from(exposition.take())
     .toString()
     .match(/node_id=.*/g);
   deepEqual(shown, ['node_id="1",attributes=""} 4', 'node_id="-1",attributes=""} 5']);

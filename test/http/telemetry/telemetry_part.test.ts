@@ -45,7 +45,7 @@ function start(settings = '') {
   const shown = (prefix: string, showsPrivate = true): string[] => {
     const exposition = new Exposition(encodeText, showsPrivate);
     Array.from(part.collect(exposition));
-    const lines = Buffer.concat(exposition.take()).toString().split('\n');
+    const lines = Buffer.from(exposition.take()).toString().split('\n');
     const samples = lines.filter((line) => line.startsWith(`millrace_${prefix}`));
     return samples.map((line) => line.slice(`millrace_${prefix}`.length).replaceAll(/,\w+=""/g, ''));
   };

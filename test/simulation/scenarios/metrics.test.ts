@@ -103,7 +103,7 @@ function scraper(t: TestContext): (node: SimNode) => Map<string, number> {
     new QuorumSamples(0).write(exposition, node, 1000);
     Array.from(writeTraffic(exposition, node));
     Array.from(new PartitionSamples(node).write(exposition));
-    return samplesOf(Buffer.concat(exposition.take()).toString());
+    return samplesOf(Buffer.from(exposition.take()).toString());
   };
 }
 
