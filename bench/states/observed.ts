@@ -13,9 +13,9 @@ import { settledMemory, sleep, type BuiltSubject } from './subject.ts';
 
 const MIB = 2 ** 20;
 const SCRAPE_MS = 1000;
-/** Each run must have several scrapes. */
-const RUN_SECONDS_MIN = 3;
-const LEAD_SECONDS = 0.5;
+/** The speed of a machine drifts by more than scrapes cost, so there are many short runs. Each has one scrape. */
+const PAIRS_A_REPETITION = 5;
+const LEAD_SECONDS = 0.1;
 /** Time in which the HTTP thread starts, and the other threads give back the garbage of the start. */
 const REST_MS = 3000;
 const PARTITIONS_PER_GROUP = 10;
@@ -63,7 +63,7 @@ async function memoryAtRest(plain: BrokerProcess, { broker, httpPort }: Observed
 /** The two brokers take turns, and also at being the first. One broker would not do: its first scrape turns timing on. */
 async function besideScrapes(plain: BrokerProcess, observed: Observed, tools: StateTools): Promise<StateFigures> {
   const { generator, pages, repetitions } = tools;
-  const bounds = { seconds: Math.max(tools.seconds, RUN_SECONDS_MIN), warmUpSeconds: LEAD_SECONDS, pages };
+  const bounds = { seconds: SCRAPE_MS / 1000, warmUpSeconds: LEAD_SECONDS, pages };
   const run = async (broker: BrokerProcess): Promise<{ cpuUs: number; p99Ms: number }> => {
     const target = await BrokerTarget.reach('millrace', addressOf(broker), broker.pid, true);
     const { cpu, requests } = await measure(bounds, single200, target, generator);
@@ -71,12 +71,12 @@ async function besideScrapes(plain: BrokerProcess, observed: Observed, tools: St
     return { cpuUs: ((cpu!.user + cpu!.kernel) * 1e6) / requests, p99Ms: acknowledgedUs!.p99 / 1000 };
   };
   const figures: Figure[] = [];
-  // The first round only lets the brokers compile their code.
-  for (let round = 0; round <= repetitions; round++) {
+  // The first rounds only let the brokers compile their code.
+  for (let round = -PAIRS_A_REPETITION; round < repetitions * PAIRS_A_REPETITION; round++) {
     const first = round % 2 === 0 ? await run(plain) : null;
     const scraped = await whileScraping(observed.httpPort, () => run(observed.broker));
     const alone = first ?? (await run(plain));
-    if (round === 0) continue;
+    if (round < 0) continue;
     figures.push(
       { name: 'CPU of a produce, without the HTTP side', unit: 'µs', value: alone.cpuUs },
       { name: 'that CPU with a scrape every second', unit: '% of it', value: (100 * scraped.cpuUs) / alone.cpuUs },
