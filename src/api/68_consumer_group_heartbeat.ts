@@ -1,7 +1,8 @@
 import type { ByteReader } from '../base/bytes.ts';
 import { Call } from '../calls/table.ts';
 import { ErrorCode } from '../protocol/errors.ts';
-import { consumerRejection, NAMES_MAX, type GroupError } from '../protocol/group_rejections.ts';
+import { consumerRejection, type GroupError } from '../protocol/group_rejections.ts';
+import { MEMBER_TOPICS_MAX } from '../protocol/member_topics.ts';
 import { groupHeartbeatHandler, memberDenial } from './assigned_groups.ts';
 
 /**
@@ -25,19 +26,32 @@ export const consumerGroupHeartbeatHandler = groupHeartbeatHandler(
   Call.ConsumerGroupHeartbeat,
   (body, request, host) => memberDenial(body.groupId, body.subscribedTopicNames ?? [], request, host),
   consumerRejection,
-  excessOfNames,
+  excessOfTopics,
 );
 
-/** Reads only up to the number of names. Decoding 490,000 of them took over half a second. */
-function excessOfNames(body: ByteReader): GroupError | null {
-  if (body.end - body.position <= NAMES_MAX) return null;
+/** Counts the topics without decoding them, which takes about a second for half a million. */
+function excessOfTopics(body: ByteReader, apiVersion: number): GroupError | null {
+  if (body.end - body.position <= MEMBER_TOPICS_MAX) return null;
   // The group, the member and its epoch; then the instance, the rack and the rebalance timeout.
   for (let part = 0; part < 2; part++) {
     body.compactNullableString();
     body.compactNullableString();
     body.int32();
   }
-  if (body.unsignedVarint() - 1 <= NAMES_MAX) return null;
-  const errorMessage = `Subscribe to at most ${NAMES_MAX} topics by name, or use a regular expression.`;
-  return { errorCode: ErrorCode.INVALID_REQUEST, errorMessage };
+  const names = body.unsignedVarint() - 1;
+  if (names > MEMBER_TOPICS_MAX) return TOO_MANY_NAMED;
+  // The names, the expression if the version has one, and the assignor.
+  const strings = Math.max(0, names) + (apiVersion >= EXPRESSION_FROM ? 2 : 1);
+  for (let at = 0; at < strings; at++) body.take(Math.max(0, body.compactNullableLength()));
+  return body.unsignedVarint() - 1 > MEMBER_TOPICS_MAX ? TOO_MANY_OWNED : null;
 }
+
+const EXPRESSION_FROM = 1;
+const TOO_MANY_NAMED: GroupError = {
+  errorCode: ErrorCode.INVALID_REQUEST,
+  errorMessage: `Subscribe to at most ${MEMBER_TOPICS_MAX} topics by name, or use a regular expression.`,
+};
+const TOO_MANY_OWNED: GroupError = {
+  errorCode: ErrorCode.INVALID_REQUEST,
+  errorMessage: `A member can own partitions of at most ${MEMBER_TOPICS_MAX} topics. Divide the topics among several groups.`,
+};

@@ -28,7 +28,7 @@ export function groupHeartbeatHandler<Q extends Fields, R extends Fields>(
   kind: EncodedCall<Q, R>,
   denialOf: (body: Decoded<Message<Q>>, request: Request, host: ApiHost) => GroupError | null,
   responseOf: (error: GroupError) => Encodable<Message<R>>,
-  excessOf?: (body: ByteReader) => GroupError | null,
+  excessOf?: (body: ByteReader, apiVersion: number) => GroupError | null,
 ): ApiHandler {
   const served = coordinatorHandler(kind, (body, request, host) => {
     const error = denialOf(body, request, host);
@@ -37,7 +37,7 @@ export function groupHeartbeatHandler<Q extends Fields, R extends Fields>(
   return {
     handle(request: Request, host: ApiHost): void {
       const off = turnedOff(protocol, host);
-      const error = off ?? excessOf?.(host.body(request)) ?? null;
+      const error = off ?? excessOf?.(host.body(request), request.apiVersion) ?? null;
       if (error === null) return served.handle(request, host);
       if (off !== null) logTurnedOff(protocol, off.errorMessage, request, host);
       codecOf(kind.response).encode(host.beginResponse(request), request.apiVersion, responseOf(error));

@@ -40,6 +40,3 @@ export const EMPTY_STREAMS_RESPONSE = {
   status: [],
   endpointInformationEpoch: 0,
 };
-
-/** The topics that a member of a consumer group may name. A join handles them all in one turn. */
-export const NAMES_MAX = 50_000;

@@ -7,7 +7,7 @@ import { errorsOf, NodeWithAcls, valuesOf, type Client } from './node_with_acls.
 
 const DENIED = ['TOPIC_AUTHORIZATION_FAILED'];
 
-const node = new NodeWithAcls({ 'group.streams.initial.rebalance.delay.ms': 0 });
+const node = new NodeWithAcls({ 'group.streams.initial.rebalance.delay.ms': 0 }, { arenaBytes: 8 * 1024 * 1024 });
 const { admin } = node;
 node.startCoordinators();
 
@@ -180,4 +180,13 @@ test('a member may name 50,000 topics', () => {
     joinConsumers(admin, 'many', { rackId: 'rack', subscribedTopicNames: Array<string>(count).fill('orders') });
   match(String(join(50_001).errorMessage), /at most 50000 topics/);
   equal(settled(() => join(50_000)).errorCode, 0);
+});
+
+test('a member may list partitions of 50,000 topics', () => {
+  const beat = (count: number): Struct => {
+    const topicPartitions = Array<Struct>(count).fill({ topicId: 'A'.repeat(22), partitions: [] });
+    return joinConsumers(admin, 'owns-many', { memberEpoch: 1, serverAssignor: 'range', topicPartitions });
+  };
+  match(String(beat(50_001).errorMessage), /own partitions of at most 50000 topics/);
+  deepEqual(errorsOf(settled(() => beat(50_000))), ['GROUP_ID_NOT_FOUND']);
 });

@@ -46,8 +46,9 @@ export class NodeWithAcls {
   readonly #internet = new Internet(this.world, steadyNetwork);
   readonly #node: SimNode;
 
-  constructor(settings: Readonly<Record<string, string | number>> = {}) {
-    const config = nodeConfig('node', roomySettings, {
+  constructor(settings: Readonly<Record<string, string | number>> = {}, sizes: Partial<typeof roomySettings> = {}) {
+    const sized = { ...roomySettings, ...sizes };
+    const config = nodeConfig('node', sized, {
       nodeId: 1,
       roles: ['broker', 'controller'],
       voters: new Map([[1, 'localhost']]),

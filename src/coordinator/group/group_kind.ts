@@ -10,7 +10,7 @@ import { GroupBudget } from './group_budget.ts';
 import { GroupCoordinator, type GroupCoordinatorOptions } from './group_coordinator.ts';
 import { GroupListing } from './group_listing.ts';
 import type { GroupRecord } from './group_records.ts';
-import { fitsWhenEncoded } from './record_text.ts';
+import { fitsWhenEncoded } from '../record_text.ts';
 
 export type GroupKindOptions = Omit<
   GroupCoordinatorOptions,

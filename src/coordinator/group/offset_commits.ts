@@ -18,7 +18,7 @@ import { objectBytes, type GroupAccount } from './group_budget.ts';
 import { offsetRecord, partitionKey, type GroupRecord, type OffsetRecord } from './group_records.ts';
 import type { GroupRegistry } from './group_registry.ts';
 import type { Rebalances } from './classic/rebalances.ts';
-import { fitsInRecord } from './record_text.ts';
+import { fitsInRecord } from '../record_text.ts';
 import type { NamedTopic, TopicNames } from './topic_names.ts';
 import { pendingBytes, type TransactionalOffsets } from './transactional_offsets.ts';
 

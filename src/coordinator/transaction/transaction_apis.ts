@@ -1,3 +1,4 @@
+import { fitsWhenEncoded } from '../record_text.ts';
 import { ZERO_UUID } from '../../base/uuid.ts';
 import type { EncodedCall } from '../../calls/call_kind.ts';
 import { Call } from '../../calls/table.ts';
@@ -35,12 +36,7 @@ function initProducerId({ config, kernels }: TransactionHost, report: ProducerRe
     execute(body, client, coordinator, answer) {
       const { transactionalId: id, transactionTimeoutMs: timeoutMs, producerId, producerEpoch } = body;
       const isNew = producerId === NO_PRODUCER_ID;
-      if (
-        id === null ||
-        id === '' ||
-        kernels.encodeText(id).length > ID_BYTES_MAX ||
-        isNew !== (producerEpoch === NO_EPOCH)
-      ) {
+      if (id === null || id === '' || !fitsWhenEncoded(id, kernels) || isNew !== (producerEpoch === NO_EPOCH)) {
         return answer(withProducer(ErrorCode.INVALID_REQUEST));
       }
       if (timeoutMs <= 0 || timeoutMs > config.timeoutMsMax) {
@@ -256,5 +252,3 @@ const FENCED_FROM = { initProducerId: 4, addPartitions: 2, addOffsets: 2, endTxn
 /** From this version on, EndTxn raises the producer's epoch (KIP-890). */
 const END_BUMPS_FROM = 5;
 const NO_PRODUCER: Producer = { producerId: NO_PRODUCER_ID, producerEpoch: NO_EPOCH };
-/** The limit of a record's key. An id can grow beyond it when bytes that are not UTF-8 are replaced. */
-const ID_BYTES_MAX = 0x7fff;

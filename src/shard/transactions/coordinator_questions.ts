@@ -1,3 +1,4 @@
+import { fitsWhenEncoded } from '../../coordinator/record_text.ts';
 import { youngSet } from '../../base/short_lived.ts';
 import { STALL_PATIENCE_MS } from '../../base/stalls.ts';
 import { nodeCall } from '../../calls/call_header.ts';
@@ -72,7 +73,7 @@ export class CoordinatorQuestions implements TransactionVerifier {
     const { image, memory, config, ports } = this.#options;
     const { transactionalId: id } = verification;
     // An id that was not UTF-8 can have outgrown its field. It would spoil the request for all other questions in it.
-    if (CHARACTER_BYTES_MAX * id.length > ID_BYTES_MAX && ports.kernels.encodeText(id).length > ID_BYTES_MAX) {
+    if (!fitsWhenEncoded(id, ports.kernels)) {
       return done(() => ErrorCode.INVALID_PRODUCER_ID_MAPPING);
     }
     const topic = image.topicByName(TRANSACTIONS_TOPIC);
@@ -319,7 +320,6 @@ const QUIET_MS = 30_000;
 /** Has no space for more long ids than a request may have (`LONG_NAMES_MAX`). */
 const BATCH_BYTES = 64 * 1024;
 const CHARACTER_BYTES_MAX = 3;
-const ID_BYTES_MAX = 0x7fff;
 
 const NO_ADDRESS = 'it lacks the listener that inter.broker.listener.name names on this node';
 const CANNOT_ASK =

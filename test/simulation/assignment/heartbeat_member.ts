@@ -24,8 +24,6 @@ interface Callback {
   readonly endsMs: number;
   readonly reported: readonly Partition[];
   readonly stamp: string;
-  /** The coordinator that knows that the partitions are unconfirmed. */
-  readonly leadership: object;
 }
 
 /** A member that the broker assigns. Like Java's client it sends only what has changed, and everything after a failure. */
@@ -51,7 +49,6 @@ export abstract class HeartbeatMember extends Member {
     if (this.#revokedMs !== null && this.#revokedMs <= this.stage.world.nowMs) this.#revoke();
     const { stamp } = this;
     const sentMs = this.stage.world.nowMs;
-    const { leadership } = this.stage.host;
     const isFull = this.#isFull;
     this.#endCallbackIfDue();
     const reported = this.#callback?.reported ?? [...this.owned.values()];
@@ -66,7 +63,7 @@ export abstract class HeartbeatMember extends Member {
     // A revocation does not wait for a topic that the expression has ceased to match.
     const mayBeSlow = this.#mustReport && this.#revokedMs === null && this.instance.subscription.regex === '';
     if (mayBeSlow && this.random.chance(0.3)) {
-      this.#callback = { endsMs: sentMs + 900, reported, stamp, leadership };
+      this.#callback = { endsMs: sentMs + 900, reported, stamp };
       this.#mustReport = false;
     }
     this.#safeUntilMs = this.#revokedMs === null && this.#callback === null ? sentMs + SESSION_MS : 0;
@@ -79,12 +76,10 @@ export abstract class HeartbeatMember extends Member {
   }
 
   #endCallbackIfDue(): void {
-    const { host, world } = this.stage;
+    const { world } = this.stage;
     const callback = this.#callback;
     if (callback === null) return;
-    if (world.nowMs < callback.endsMs && callback.stamp === this.stamp && callback.leadership === host.leadership) {
-      return;
-    }
+    if (world.nowMs < callback.endsMs && callback.stamp === this.stamp) return;
     this.#callback = null;
     this.#mustReport = true;
   }

@@ -1,4 +1,4 @@
-import { NO_PARTITIONS, type HeldPartitions, type Reported } from './assignment.ts';
+import { NO_PARTITIONS, type CurrentAssignment, type HeldPartitions, type Reported } from './assignment.ts';
 import { split } from './reconciliation.ts';
 
 /**
@@ -10,6 +10,19 @@ import { split } from './reconciliation.ts';
 export class Confirmations {
   /** By the assigned partitions of a member, so that a revert brings back the former entry. */
   readonly #unconfirmed = new WeakMap<HeldPartitions, HeldPartitions>();
+  readonly #asked = new WeakSet<HeldPartitions>();
+
+  /** Whether the member is known to have exactly its assigned partitions. */
+  isConfirmed({ state, assigned }: CurrentAssignment): boolean {
+    return state !== 'revoking' && (assigned.size === 0 || this.#unconfirmed.get(assigned)?.size === 0);
+  }
+
+  /** Returns true once for partitions that a former coordinator has assigned, unless the member has sent a report since. */
+  mustAsk(assigned: HeldPartitions): boolean {
+    if (assigned.size === 0 || this.#unconfirmed.has(assigned) || this.#asked.has(assigned)) return false;
+    this.#asked.add(assigned);
+    return true;
+  }
 
   /** Notes a report, and returns the partitions that are still unconfirmed. */
   heard(assigned: HeldPartitions, reported: Reported): HeldPartitions {

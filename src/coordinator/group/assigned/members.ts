@@ -19,7 +19,7 @@ import {
 import { Confirmations } from './confirmations.ts';
 import { rejection, type GroupRules, type Rejection } from './group_rules.ts';
 import { reconciled, type Goal } from './reconciliation.ts';
-import { FENCED_INSTANCE, fullGroup, lackOfMemory, UNKNOWN_MEMBER } from './refusals.ts';
+import { FENCED_INSTANCE, fullGroup, lackOfMemory, RELOADED, UNKNOWN_MEMBER } from './refusals.ts';
 import { Sessions, type SessionsOptions } from './sessions.ts';
 import { Targets, type TargetsOptions } from './targets.ts';
 
@@ -43,10 +43,10 @@ export interface Claim {
 export class Members<Member extends AssignedMember, Group extends AssignedGroup<Member>> {
   readonly sessions: Sessions<Group>;
   readonly targets: Targets<Group>;
+  readonly confirmations = new Confirmations();
   readonly #options: MembersOptions;
   readonly #rules: GroupRules<Group>;
   readonly #history: RebalanceHistory;
-  readonly #confirmations = new Confirmations();
   /** Why each group is not stable. */
   readonly #rebalances = new WeakMap<Group, Rebalance>();
   /** Groups whose load may have skipped the record of a member, but not its partitions. */
@@ -76,7 +76,11 @@ export class Members<Member extends AssignedMember, Group extends AssignedGroup<
   admit(group: Group, claim: Claim, reported: Reported, client: Client, mayOust = false): Rejection | null {
     const { memberId, memberEpoch, instanceId } = claim;
     const { rejections } = this.#options;
-    if (memberEpoch !== MemberEpoch.joining) return checkMember(group, claim) ?? checkEpoch(group, claim, reported);
+    if (memberEpoch !== MemberEpoch.joining) {
+      const failure = checkMember(group, claim) ?? checkEpoch(group, claim, reported);
+      if (failure !== null || reported !== null) return failure;
+      return this.confirmations.mustAsk(group.currentOf(memberId).assigned) ? RELOADED : null;
+    }
     const formerId = (instanceId === null ? undefined : group.idOfInstance(instanceId)) ?? memberId;
     const isKnown = group.members.get(memberId) !== undefined;
     if (formerId !== memberId) {
@@ -135,9 +139,9 @@ export class Members<Member extends AssignedMember, Group extends AssignedGroup<
     hasNewSubscription = false,
   ): Rejection | null {
     const before = isJoining ? NO_PARTITIONS : group.currentOf(memberId).assigned;
-    const unconfirmed = this.#confirmations.heard(before, reported);
+    const unconfirmed = this.confirmations.heard(before, reported);
     const failure = this.#move(group, memberId, reported, unconfirmed, hasNewSubscription);
-    this.#confirmations.given(group.currentOf(memberId).assigned, before);
+    this.confirmations.given(group.currentOf(memberId).assigned, before);
     return failure;
   }
 

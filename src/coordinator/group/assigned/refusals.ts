@@ -14,6 +14,11 @@ export const FENCED_INSTANCE = rejection(
   ErrorCode.FENCED_INSTANCE_ID,
   'Another member has taken over this group.instance.id.',
 );
+/** For a member that has not noticed the load of its group. After this error, a client lists its partitions. */
+export const RELOADED = rejection(
+  ErrorCode.COORDINATOR_NOT_AVAILABLE,
+  'The group was loaded again. Repeat the heartbeat with all that the member owns.',
+);
 
 export function lackOfMemory(account: GroupAccount, groupId: string): Rejection {
   account.rejected(groupId);

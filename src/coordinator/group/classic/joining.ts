@@ -30,7 +30,7 @@ import type { Group, GroupRegistry } from '../group_registry.ts';
 import type { MixedGroups } from '../migration/mixed_groups.ts';
 import type { Cause } from '../rebalance_history.ts';
 import { joinResponse, type Rebalances } from './rebalances.ts';
-import { fitsInRecord } from '../record_text.ts';
+import { fitsInRecord } from '../../record_text.ts';
 import { CONSUMER_PROTOCOL } from './subscriptions.ts';
 
 export interface JoiningOptions {

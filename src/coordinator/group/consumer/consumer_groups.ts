@@ -170,8 +170,10 @@ export class ConsumerGroups {
     const { epoch, assigned } = current;
     const { heartbeatIntervalMs } = this.#options.cluster.consumerSettings(group.id);
     const mustSend = assigned !== before.assigned || memberEpoch !== before.epoch || isComplete(request);
-    if (mustSend) this.#reminders.sent(current, reported);
-    const knowsAssignment = !mustSend && !this.#reminders.isDue(before, current, reported, 2 * heartbeatIntervalMs);
+    const isConfirmed = this.members.confirmations.isConfirmed(current);
+    if (mustSend && !isConfirmed) this.#reminders.sent(current);
+    const knowsAssignment =
+      !mustSend && (isConfirmed || !this.#reminders.isDue(before, current, 2 * heartbeatIntervalMs));
     const assignment = knowsAssignment ? null : { topicPartitions: byTopicId(partitionsOf(assigned)) };
     return success(memberId, epoch, heartbeatIntervalMs, assignment);
   }

@@ -5,7 +5,7 @@ import type { Client } from '../../coordinator_kind.ts';
 import { MemberEpoch } from '../assigned/assignment.ts';
 import { rejection, type Rejection } from '../assigned/group_rules.ts';
 import type { GroupCluster } from '../group_cluster.ts';
-import { fitsInRecord } from '../record_text.ts';
+import { fitsInRecord } from '../../record_text.ts';
 import type { ConsumerMember } from './consumer_records.ts';
 import { expressionOf, isSameSubscription } from './subscription.ts';
 

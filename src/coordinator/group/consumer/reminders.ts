@@ -1,5 +1,5 @@
 import type { Clock } from '../../../port/clock.ts';
-import type { CurrentAssignment, Reported } from '../assigned/assignment.ts';
+import type { CurrentAssignment } from '../assigned/assignment.ts';
 
 interface Doubt {
   sinceMs: number;
@@ -13,7 +13,7 @@ interface Doubt {
  */
 export class Reminders {
   readonly #clock: Clock;
-  /** Null once the member has reported exactly these partitions. A loaded assignment has no entry at first. */
+  /** Null once no reminder is needed. A loaded assignment has no entry at first. */
   readonly #doubts = new WeakMap<CurrentAssignment, Doubt | null>();
 
   constructor(clock: Clock) {
@@ -21,9 +21,9 @@ export class Reminders {
   }
 
   /** Whether a member whose partitions have not changed has left them unconfirmed for this long. The caller then sends them. */
-  isDue(before: CurrentAssignment, now: CurrentAssignment, reported: Reported, patienceMs: number): boolean {
+  isDue(before: CurrentAssignment, now: CurrentAssignment, patienceMs: number): boolean {
     const known = this.#doubts.get(before);
-    if (known === null || confirms(reported, now)) {
+    if (known === null) {
       this.#doubts.set(now, null);
       return false;
     }
@@ -35,17 +35,7 @@ export class Reminders {
     return isDue;
   }
 
-  sent(current: CurrentAssignment, reported: Reported): void {
-    const doubt = { sinceMs: this.#clock.monotonicMs(), isLoaded: false };
-    this.#doubts.set(current, confirms(reported, current) ? null : doubt);
+  sent(current: CurrentAssignment): void {
+    this.#doubts.set(current, { sinceMs: this.#clock.monotonicMs(), isLoaded: false });
   }
-}
-
-function confirms(reported: Reported, { assigned }: CurrentAssignment): boolean {
-  const topics = reported?.filter(([, partitions]) => partitions.length > 0);
-  if (topics === undefined || topics.length !== assigned.size) return false;
-  return topics.every(([topicId, partitions]) => {
-    const own = assigned.get(topicId);
-    return own?.size === partitions.length && partitions.every((partition) => own.has(partition));
-  });
 }

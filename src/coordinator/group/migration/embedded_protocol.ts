@@ -1,7 +1,7 @@
 import { ByteReader, ByteWriter } from '../../../base/bytes.ts';
 import type { Kernels } from '../../../port/kernels.ts';
 import { codecOf } from '../../../protocol/codec.ts';
-import { NAMES_MAX } from '../../../protocol/group_rejections.ts';
+import { MEMBER_TOPICS_MAX } from '../../../protocol/member_topics.ts';
 import {
   consumerProtocolAssignment,
   consumerProtocolSubscription,
@@ -12,7 +12,7 @@ import { NO_PARTITIONS, type Partitions } from '../assigned/assignment.ts';
 import { partitionsFrom } from '../assigned/stored_partitions.ts';
 import type { MemberFacts } from '../classic/classic_member.ts';
 import type { ConsumerMember } from '../consumer/consumer_records.ts';
-import { fitsInRecord } from '../record_text.ts';
+import { fitsInRecord } from '../../record_text.ts';
 import type { TopicNames } from '../topic_names.ts';
 
 /** A classic member in the terms of a consumer group. */
@@ -37,7 +37,7 @@ export class EmbeddedProtocol {
     const subscription = this.#decode(consumerProtocolSubscription, metadata);
     if (subscription === null) return null;
     const { topics, rackId, ownedPartitions } = subscription;
-    if (topics.length > NAMES_MAX || !fitsInRecord(rackId) || !topics.every(fitsInRecord)) return null;
+    if (topics.length > MEMBER_TOPICS_MAX || !fitsInRecord(rackId) || !topics.every(fitsInRecord)) return null;
     const { instanceId, clientId, clientHost, sessionTimeoutMs, rebalanceTimeoutMs, protocols } = facts;
     const member: ConsumerMember = {
       instanceId,

@@ -1,5 +1,5 @@
 import { ErrorCode } from '../../../protocol/errors.ts';
-import { NAMES_MAX } from '../../../protocol/group_rejections.ts';
+import { MEMBER_TOPICS_MAX } from '../../../protocol/member_topics.ts';
 import type { JoinGroupRequest } from '../../../protocol/schema/11_join_group.ts';
 import type { HeartbeatRequest } from '../../../protocol/schema/12_heartbeat.ts';
 import type { SyncGroupRequest } from '../../../protocol/schema/14_sync_group.ts';
@@ -27,7 +27,7 @@ import type { ConsumerGroups } from '../consumer/consumer_groups.ts';
 import type { GroupCluster } from '../group_cluster.ts';
 import type { GroupRecord } from '../group_records.ts';
 import type { GroupRegistry } from '../group_registry.ts';
-import { fitsInRecord } from '../record_text.ts';
+import { fitsInRecord } from '../../record_text.ts';
 import type { Conversions } from './conversions.ts';
 import type { EmbeddedProtocol, TranslatedMember } from './embedded_protocol.ts';
 
@@ -216,4 +216,4 @@ function canAdvance(group: ConsumerGroup, memberId: string): boolean {
 
 const MIGRATION_DISABLED =
   'a consumer was refused: it needs group.protocol=consumer like the others of its group, because group.consumer.migration.policy is disabled';
-const NO_CONSUMER = `a member was refused: it sent no subscription of a Kafka consumer, or one of over ${NAMES_MAX} topics, so it needs another group id`;
+const NO_CONSUMER = `a member was refused: it sent no subscription of a Kafka consumer, or one of over ${MEMBER_TOPICS_MAX} topics, so it needs another group id`;

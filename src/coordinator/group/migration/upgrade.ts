@@ -1,4 +1,4 @@
-import { NAMES_MAX } from '../../../protocol/group_rejections.ts';
+import { MEMBER_TOPICS_MAX } from '../../../protocol/member_topics.ts';
 import { FIRST_EPOCH } from '../assigned/assigned_group.ts';
 import { heldSince, NO_PARTITIONS, type CurrentAssignment, type Partitions } from '../assigned/assignment.ts';
 import { assignedRecord, type AssignedRecord } from '../assigned/record_kind.ts';
@@ -73,7 +73,7 @@ function readMembers(
     const translated = embedded.readMember(member, metadata);
     const assignment = embedded.readAssignment(member.assignment);
     if (translated === null || assignment === null) {
-      return `its members do not use the format of Kafka consumers, or name over ${NAMES_MAX} topics; stop them all first`;
+      return `its members do not use the format of Kafka consumers, or name over ${MEMBER_TOPICS_MAX} topics; stop them all first`;
     }
     // librdkafka copies the data of each subscription into the assignment. Its sticky assignor never reads that copy.
     if (assignment.hasUserData && group.protocol !== 'cooperative-sticky') {

@@ -3,7 +3,7 @@ import { shortened } from '../../../base/visible_text.ts';
 import type { StreamsGroupHeartbeatRequest as Request } from '../../../protocol/schema/88_streams_group_heartbeat.ts';
 import type { Client } from '../../coordinator_kind.ts';
 import { MemberEpoch, type CurrentAssignment, type Reported } from '../assigned/assignment.ts';
-import { fitsInRecord } from '../record_text.ts';
+import { fitsInRecord } from '../../record_text.ts';
 import type { Layout } from './layouts.ts';
 import { NO_TOPOLOGY, type StreamsMember } from './streams_records.ts';
 import { subtopologyOf, withKeys } from './tasks.ts';

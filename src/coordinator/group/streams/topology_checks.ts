@@ -4,7 +4,7 @@ import { topicNameProblem } from '../../../metadata/topic_names.ts';
 import { ErrorCode } from '../../../protocol/errors.ts';
 import type { StreamsGroupTopologyValue } from '../../../protocol/schema/group_coordinator/23_streams_group_topology.ts';
 import { rejection, type Rejection } from '../assigned/group_rules.ts';
-import { fitsInRecord } from '../record_text.ts';
+import { fitsInRecord } from '../../record_text.ts';
 import { repartitionCounts } from './repartition_counts.ts';
 import { someOf } from './status.ts';
 import { inputsOf, partsOf, textsOf, Topology, type Subtopology } from './topology.ts';

@@ -24,6 +24,15 @@ test('a report from before a gain frees nothing, also at the next coordinator', 
   }
 });
 
+test('a member that has not noticed a load is asked once for its report', () => {
+  const groups = new ConsumerMachine();
+  const a = groups.start('a');
+  groups.start('b');
+  groups.reload();
+  equal(a.send().answer!.errorCode, ErrorCode.COORDINATOR_NOT_AVAILABLE);
+  equal(a.send().answer!.errorCode, ErrorCode.NONE);
+});
+
 test('a member gives up what it has confirmed, and keeps its epoch until it has confirmed the rest', () => {
   const groups = new ConsumerMachine();
   groups.addTopic('other', 4);

@@ -77,6 +77,8 @@ test('the next coordinator removes a member that keeps revoked partitions withou
   const [a] = [groups.start('a'), groups.start('b')];
   a.send({ topicPartitions: a.owned });
   groups.reload();
+  // The first heartbeat is asked for a report.
+  a.send();
   a.send();
   groups.pass(30_000);
   deepEqual(groups.memberIds, ['b']);

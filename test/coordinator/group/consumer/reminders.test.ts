@@ -26,6 +26,8 @@ test('the next coordinator reminds a member once, unless it reports its partitio
   const [gives, waits] = [groups.start('gives'), groups.start('waits')];
   const lost = gives.send({ topicPartitions: gives.owned }).answer!.assignment;
   groups.reload();
+  // It ignores the request for a report.
+  gives.send();
   for (const expected of [null, lost, null]) {
     deepEqual([gives.send().answer!.assignment, waits.beat().assignment], [expected, null]);
     groups.pass(2000);

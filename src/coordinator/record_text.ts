@@ -1,6 +1,6 @@
-import type { Kernels } from '../../port/kernels.ts';
+import type { Kernels } from '../port/kernels.ts';
 
-/** Strings in the records of groups, and in the responses of old versions, have at most 32,767 bytes. */
+/** Strings in the records of coordinators, and in the responses of old versions, have at most 32,767 bytes. */
 const BYTES_MAX = 0x7fff;
 /** A UTF-16 code unit takes at most three bytes in UTF-8. */
 const CHARACTERS_MAX = Math.floor(BYTES_MAX / 3);
