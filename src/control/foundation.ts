@@ -141,7 +141,6 @@ function buildMetadata(
     memory: ofControl,
     directories,
     localReplicas,
-    topicConfigs,
   });
   return {
     directories,

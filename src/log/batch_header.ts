@@ -8,6 +8,8 @@ import {
   LAST_OFFSET_DELTA_AT,
   leaderEpochOf,
   magicOf,
+  baseTimestampOf,
+  hasDeleteHorizon,
   MAX_TIMESTAMP_AT,
   RECORDS_AT,
   sizeOf,
@@ -51,6 +53,11 @@ export function writeInt64(view: DataView, at: number, value: number): void {
 export function batchLastOffset(view: DataView, at: number): number {
   const offset = int64At(view, at);
   return batchIsLegacy(view, at) ? offset : offset + view.getInt32(at + LAST_OFFSET_DELTA_AT);
+}
+
+/** Whether the batch has a delete horizon that has passed, so that compaction may remove its tombstones or its marker. */
+export function batchIsPastHorizon(view: DataView, at: number, nowMs: number): boolean {
+  return !batchIsLegacy(view, at) && hasDeleteHorizon(view, at) && baseTimestampOf(view, at) <= nowMs;
 }
 
 /** Returns the largest timestamp, or -1 if there is none (magic 0, or a batch without records). */

@@ -1,5 +1,12 @@
 import type { BatchMemory } from '../log/staged_appends.ts';
-import { batchLastOffset, batchLeaderEpoch, hasRightCrc, isPlausibleHeader } from '../log/batch_header.ts';
+import {
+  batchIsPastHorizon,
+  batchLastOffset,
+  batchLeaderEpoch,
+  hasRightCrc,
+  isPlausibleHeader,
+} from '../log/batch_header.ts';
+import type { Clock } from '../port/clock.ts';
 import type { Kernels } from '../port/kernels.ts';
 import { baseOffsetOf, batchSizeAt, INCOMPLETE, MALFORMED } from '../protocol/record_batch.ts';
 
@@ -13,9 +20,11 @@ export class FetchedRecords {
   /** Offset of the first record, which can be below the one that was fetched. */
   baseOffset = -1;
   readonly #kernels: Kernels;
+  readonly #clock: Pick<Clock, 'wallMs'>;
 
-  constructor(kernels: Kernels) {
+  constructor(kernels: Kernels, clock: Pick<Clock, 'wallMs'>) {
     this.#kernels = kernels;
+    this.#clock = clock;
   }
 
   /**
@@ -48,5 +57,13 @@ export class FetchedRecords {
       this.end = at;
     }
     return null;
+  }
+
+  /** Whether one of the checked batches below `endOffset` has a delete horizon that has passed. */
+  hasExpiredBatch({ view }: BatchMemory, start: number, endOffset: number): boolean {
+    for (let at = start; at < this.end && baseOffsetOf(view, at) < endOffset; at += batchSizeAt(view, at, this.end)) {
+      if (batchIsPastHorizon(view, at, this.#clock.wallMs())) return true;
+    }
+    return false;
   }
 }

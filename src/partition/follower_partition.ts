@@ -26,6 +26,8 @@ export interface FollowerHost {
    * They are removed only if it gets null.
    */
   prepareRemoval(follower: FollowerPartition, offset: number, done: (failure: LogFailure | null) => void): void;
+  /** The log is about to be replaced by a new copy, because it has missed tombstones or markers. */
+  outdated(follower: FollowerPartition): void;
   /** The log must be truncated, but stays as it is for this reason. `refused` follows. */
   notTruncated(follower: FollowerPartition, failure: LogFailure): void;
 }
@@ -66,6 +68,8 @@ export class FollowerPartition {
   #requestedLogStart = 0;
   /** Epoch of the leader whose response has led to the last truncation. */
   #cutEpoch = -1;
+  /** True from an empty log on, until it has all committed records. */
+  #isNewCopy = false;
   #resigned: (() => void) | null = null;
 
   /** @param isDurable true if records must be on stable storage before the leader hears that they are stored here */
@@ -156,6 +160,11 @@ export class FollowerPartition {
       this.restartAt(leaderLogStart);
       return null;
     }
+    if (this.log.config.gapsAllowed && this.#hasMissedDeletions(memory, start, leaderHighWatermark)) {
+      this.#host.outdated(this);
+      this.restartAt(leaderLogStart);
+      return null;
+    }
     this.#leaderHighWatermark = leaderHighWatermark;
     this.#leaderLogStart = leaderLogStart;
     if (records.end === start) this.#followOffsets();
@@ -216,6 +225,17 @@ export class FollowerPartition {
     const { logStartOffset, logEndOffset } = this.log;
     if (leaderLogStart !== logEndOffset || Math.max(this.highWatermark, logStartOffset) >= logEndOffset) return false;
     return this.lastFetchedEpoch < this.leaderEpoch;
+  }
+
+  /**
+   * Whether the leader may have removed tombstones or markers that the records of this log need. It keeps them for replicas
+   * that it knows to be behind, but not for a log from a backup, or for one that was unassigned meanwhile. If it has removed
+   * any behind the end of this log, a batch whose delete horizon has passed follows (`last_expired_batch.ts`).
+   */
+  #hasMissedDeletions(memory: BatchMemory, start: number, leaderHighWatermark: number): boolean {
+    const { logStartOffset, logEndOffset } = this.log;
+    this.#isNewCopy = logEndOffset < leaderHighWatermark && (this.#isNewCopy || logStartOffset === logEndOffset);
+    return !this.#isNewCopy && this.#records.hasExpiredBatch(memory, start, leaderHighWatermark);
   }
 
   #stage(memory: BatchMemory, start: number, end: number): void {

@@ -36,7 +36,7 @@ export class FollowerMachine implements FollowerHost {
       this.events.push(`published ${start} ${end} ${highWatermark} ${lastStable}`);
       this.machine.publish(this.log);
     };
-    const records = new FetchedRecords(simKernels);
+    const records = new FetchedRecords(simKernels, { wallMs: () => 5000 });
     return new FollowerPartition(1, this.log, 9, 0, isDurable, { publish }, records, this);
   }
 
@@ -66,6 +66,10 @@ export class FollowerMachine implements FollowerHost {
 
   prepareRemoval(_: FollowerPartition, _offset: number, done: (failure: null) => void): void {
     done(null);
+  }
+
+  outdated(): void {
+    this.events.push('outdated');
   }
 
   notTruncated(): void {}

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { viewOf } from '../../src/base/bytes.ts';
+import { ATTRIBUTES_AT, DELETE_HORIZON_BIT, patchCrc } from '../../src/protocol/record_batch.ts';
 import { makeBatch } from '../log/batches.ts';
 import { slot } from '../log/log_machine.ts';
+import { simKernels } from '../simulation/ports/sim_kernels.ts';
 import { FollowerMachine } from './follower_machine.ts';
 
 /** Makes a batch with two records. */
@@ -32,6 +35,24 @@ test('a batch that is cut off, or from a later leader, is left out', () => {
   assert.equal(shard.follower.fetchOffset, 2);
   assert.equal(shard.take([batchAt(2), batchAt(4, 10)], { highWatermark: 0 }), null);
   assert.equal(shard.follower.fetchOffset, 4);
+});
+
+test('only a committed batch past its delete horizon replaces a compacted log, and not one that is being copied', () => {
+  const startsOver = ({ gapsAllowed = true, horizonMs = 5000, before = 2, after = 9 }): boolean => {
+    const shard = new FollowerMachine(1, false, { gapsAllowed });
+    const batch = makeBatch({ baseOffset: 8, leaderEpoch: 1, timestamps: [horizonMs] });
+    viewOf(batch).setInt16(ATTRIBUTES_AT, DELETE_HORIZON_BIT);
+    patchCrc(viewOf(batch), batch, 0, simKernels);
+    shard.take([batchAt(0)], { highWatermark: before });
+    shard.take([], { highWatermark: before });
+    shard.take([batch], { highWatermark: after });
+    shard.settle();
+    return shard.follower.fetchOffset === 0;
+  };
+  assert.ok(startsOver({}));
+  for (const change of [{ gapsAllowed: false }, { horizonMs: 5001 }, { after: 8 }, { before: 9 }]) {
+    assert.ok(!startsOver(change), JSON.stringify(change));
+  }
 });
 
 test('damaged records are refused as a whole', () => {

@@ -9,7 +9,6 @@ import type { LogDirs } from '../../log-dirs/log_dirs.ts';
 import type { ControlPorts } from '../control_ports.ts';
 import { findOlderDirectories } from './former_process.ts';
 import type { HostedPartition, LocalReplicas } from '../logs/local_replicas.ts';
-import type { TopicConfigs } from '../logs/topic_configs.ts';
 
 export interface ReplacedLogsOptions {
   readonly ports: Pick<ControlPorts, 'disk' | 'kernels' | 'log'>;
@@ -18,7 +17,6 @@ export interface ReplacedLogsOptions {
   readonly memory: Pick<ThreadMemory, 'columns' | 'table' | 'logDirectories'>;
   readonly directories: Pick<LogDirs, 'all' | 'incarnationId'>;
   readonly localReplicas: Pick<LocalReplicas, 'hosted' | 'withoutLog'>;
-  readonly topicConfigs: Pick<TopicConfigs, 'of'>;
 }
 
 interface ReplacedLog {
@@ -68,7 +66,6 @@ export class ReplacedLogs {
           isFound && memory.columns.read(slot, this.#state) ? this.#state.leaderEpoch : listed.get(nameOf(replica));
         if (leaderEpoch !== undefined) this.#logs.set(slot, { replica, directory, leaderEpoch });
       }
-      if (older.includes(directory)) this.#warnOfCompacted(directory);
       const epochs = this.#epochsIn(directory);
       const isSame = epochs.size === listed.size && [...epochs].every(([name, epoch]) => listed.get(name) === epoch);
       if (isSame && !(read instanceof LogFailure)) continue;
@@ -105,18 +102,6 @@ export class ReplacedLogs {
     for (const directory of changed) if (!memory.logDirectories.isFailed(directory)) this.#writeLater(directory);
   }
 
-  /** A follower cannot tell whether the gaps in what it fetches held tombstones or markers that its own records need. */
-  #warnOfCompacted(directory: number): void {
-    const { ports, directories, localReplicas, topicConfigs } = this.#options;
-    const names = [...this.#logs]
-      .filter(([slot, log]) => log.directory === directory && !localReplicas.withoutLog.has(slot))
-      .filter(([, { replica }]) => topicConfigs.of(replica.topic).cleanupPolicy.includes('compact'))
-      .map(([, { replica }]) => replica.topic.name);
-    if (names.length === 0) return;
-    const topics = [...new Set(names)].join(', ');
-    ports.log.warn(OLDER_COMPACTED, { directory: directories.all[directory]!.path, topics });
-  }
-
   #writeLater(directory: number): void {
     const { ports, directories } = this.#options;
     const { path } = directories.all[directory]!;
@@ -147,7 +132,3 @@ function nameOf({ topic, partition }: HostedPartition): string {
 
 const CHECKPOINT = 'millrace-replaced-checkpoint';
 const CHECK_MS = 1000;
-const OLDER_COMPACTED =
-  'replicas of compacted topics come from an older copy; if it is older than their delete.retention.ms, they can bring ' +
-  'back deleted keys, and give transactions the wrong outcome. If so, and other replicas are in sync, stop this node, move ' +
-  'the directories of these partitions away, and start it again';

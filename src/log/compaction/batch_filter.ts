@@ -6,7 +6,6 @@ import {
   ATTRIBUTES_AT,
   BASE_TIMESTAMP_AT,
   baseOffsetOf,
-  baseTimestampOf,
   CODEC_MASK,
   CODEC_NONE,
   CODEC_ZSTD,
@@ -29,7 +28,7 @@ import {
   RECORDS_AT,
 } from '../../protocol/record_batch.ts';
 import type { RecordWalker } from '../../protocol/records.ts';
-import { writeInt64 } from '../batch_header.ts';
+import { batchIsPastHorizon, writeInt64 } from '../batch_header.ts';
 import { producerIdAt } from '../producer_id.ts';
 import type { ProducerId } from '../producer_id.ts';
 import type { AbortedTransaction } from '../transaction_index.ts';
@@ -63,6 +62,8 @@ export class BatchFilter {
   readonly #choice: RecordChoice;
   readonly #transactions: TransactionFates;
   readonly #lastProducerBatches = new Map<ProducerId, LastProducerBatch>();
+  readonly #findLastExpired: () => number;
+  #lastExpired: number | null = null;
   readonly #records: UnpackedRecords;
   readonly #marker = new TransactionMarker();
   /** Records of a compressed batch before they are compressed. */
@@ -75,12 +76,14 @@ export class BatchFilter {
   #largestTimestamp = NO_TIMESTAMP;
   #areTimestampsExact = true;
 
+  /** @param findLastExpired see `lastExpiredBatch`. It reads segments, so it is called only if its result matters. */
   constructor(
     kernels: Kernels,
     codecs: Codecs,
     choice: RecordChoice,
     transactions: TransactionFates,
     lastProducerBatches: readonly LastProducerBatch[],
+    findLastExpired: () => number,
     limits: UnpackingLimits,
   ) {
     this.#kernels = kernels;
@@ -88,6 +91,7 @@ export class BatchFilter {
     this.#choice = choice;
     this.#transactions = transactions;
     for (const last of lastProducerBatches) this.#lastProducerBatches.set(last.producerId, last);
+    this.#findLastExpired = findLastExpired;
     this.#records = new UnpackedRecords(codecs, limits);
     const encodeText = (text: string): Uint8Array => kernels.encodeText(text);
     this.output = new ByteWriter(encodeText);
@@ -151,7 +155,7 @@ export class BatchFilter {
 
   #isPastHorizon(view: DataView, at: number): boolean {
     const { keepsDeletions, nowMs } = this.#choice;
-    return !keepsDeletions && hasDeleteHorizon(view, at) && baseTimestampOf(view, at) <= nowMs;
+    return !keepsDeletions && batchIsPastHorizon(view, at, nowMs);
   }
 
   /** Decides about each record and returns how many stay. */
@@ -195,18 +199,25 @@ export class BatchFilter {
 
   /**
    * Removes a batch without records, or all records of a batch. Only the header stays if the log needs it: it has the
-   * last sequence number of its producer, or the last offset of the compacted part. A marker then stays whole, because
-   * a scan of the log learns nothing from an empty one.
+   * last sequence number of its producer, the last offset of the compacted part, or the last delete horizon that has
+   * passed. A marker then stays whole, because a scan of the log learns nothing from an empty one.
    */
   #empty(view: DataView, at: number): BatchFate {
     const isNeeded = this.#isLastProducerBatch(view, at) || lastOffsetOf(view, at) + 1 === this.#choice.lastSegmentEnd;
-    if (!isNeeded) return 'removed';
+    const keepsHorizon = this.#isLastExpired(view, at);
+    if (!isNeeded && !keepsHorizon) return 'removed';
     if (recordCountOf(view, at) === 0 || isControl(view, at)) return 'same';
     const output = this.output.clear();
-    this.#putHeader(view, at, attributesOf(view, at) & ~(CODEC_MASK | DELETE_HORIZON_BIT));
-    writeInt64(output.view, BASE_TIMESTAMP_AT, NO_TIMESTAMP);
+    this.#putHeader(view, at, attributesOf(view, at) & ~(CODEC_MASK | (keepsHorizon ? 0 : DELETE_HORIZON_BIT)));
+    if (!keepsHorizon) writeInt64(output.view, BASE_TIMESTAMP_AT, NO_TIMESTAMP);
     this.#finish(0);
     return 'changed';
+  }
+
+  #isLastExpired(view: DataView, at: number): boolean {
+    if (!batchIsPastHorizon(view, at, this.#choice.nowMs)) return false;
+    this.#lastExpired ??= this.#findLastExpired();
+    return lastOffsetOf(view, at) >= this.#lastExpired;
   }
 
   #isLastProducerBatch(view: DataView, at: number): boolean {

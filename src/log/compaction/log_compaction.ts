@@ -17,6 +17,7 @@ import type { CompactionPlan } from './compaction_plan.ts';
 import { IoPace } from './io_pace.ts';
 import { KeyOffsets } from './key_offsets.ts';
 import { KeyScan } from './key_scan.ts';
+import { lastExpiredBatch } from './last_expired_batch.ts';
 import { LastOffsets } from './last_offsets.ts';
 import { LegacyFilter } from './legacy_filter.ts';
 import { RecordChoice } from './record_choice.ts';
@@ -127,8 +128,7 @@ class CompactionRun {
     this.#ports = ports;
     this.cleanedTo = compaction.firstDirtyOffset;
     this.#pace = new IoPace(clock, compaction.bytesPerSecondMax, pause);
-    const spend = (bytes: number): void => this.#pace.spend(bytes);
-    this.#reader = new BatchReader(kernels, compaction.bufferBytes >>> 1, UNPACKED_BYTES_MAX, spend);
+    this.#reader = this.#newReader();
     this.#legacy = new LegacyFilter(kernels, codecs);
   }
 
@@ -157,7 +157,8 @@ class CompactionRun {
       deleteRetentionMs,
       keepsDeletions,
     );
-    const filter = new BatchFilter(kernels, codecs, choice, transactions, lastProducerBatches, unpacking);
+    const lastExpired = (): number => lastExpiredBatch(disk, this.#newReader(), directory, compared, choice.nowMs);
+    const filter = new BatchFilter(kernels, codecs, choice, transactions, lastProducerBatches, lastExpired, unpacking);
     const spaceBytes = this.#spaceBytes();
     for (const group of groupSegments(compared, this.#compaction.limits)) {
       const groupBytes = group.reduce((sum, { bytes }) => sum + bytes, 0);
@@ -188,6 +189,11 @@ class CompactionRun {
   #spaceBytes(): number {
     const space = this.#ports.disk.space(this.#compaction.directory);
     return space instanceof DiskError ? Infinity : space.usableBytes / 2;
+  }
+
+  #newReader(): BatchReader {
+    const spend = (bytes: number): void => this.#pace.spend(bytes);
+    return new BatchReader(this.#ports.kernels, this.#compaction.bufferBytes >>> 1, UNPACKED_BYTES_MAX, spend);
   }
 
   #newKeys(): KeyOffsets {

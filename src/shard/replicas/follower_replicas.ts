@@ -43,7 +43,7 @@ export class FollowerReplicas implements FollowerHost {
   constructor(options: FollowerReplicasOptions, partitions: FollowerReplicasHost) {
     this.#options = options;
     this.#partitions = partitions;
-    this.#records = new FetchedRecords(options.ports.kernels);
+    this.#records = new FetchedRecords(options.ports.kernels, options.ports.clock);
     this.#removals = new RecordRemovals({
       ports: options.ports,
       nodeId: options.config.nodeId,
@@ -131,6 +131,10 @@ export class FollowerReplicas implements FollowerHost {
   prepareRemoval(follower: FollowerPartition, offset: number, done: (failure: LogFailure | null) => void): void {
     // A follower that has lost its replica has resigned, and prepares nothing.
     this.#removals.prepare(this.#replicaOf(follower)!, follower, offset, done);
+  }
+
+  outdated(follower: FollowerPartition): void {
+    this.#removals.outdated(follower);
   }
 
   notTruncated(follower: FollowerPartition, failure: LogFailure): void {

@@ -17,6 +17,7 @@ interface Removal {
   readonly replica: Replica;
   readonly follower: FollowerPartition;
   readonly offset: number;
+  readonly isOutdated: boolean;
   readonly done: (failure: LogFailure | null) => void;
 }
 
@@ -27,6 +28,7 @@ interface Removal {
 export class RecordRemovals {
   readonly #options: RecordRemovalsOptions;
   readonly #waiting = new Map<FollowerPartition, Removal>();
+  readonly #outdated = new WeakSet<FollowerPartition>();
   #running = 0;
   /** Followers whose last attempt has failed, with the name of their partition and the reason. */
   readonly #blocked = new Map<FollowerPartition, { readonly first: string; readonly why: string }>();
@@ -35,18 +37,24 @@ export class RecordRemovals {
     this.#options = options;
   }
 
+  /** Notes that the follower removes its records because they have missed deletions, and not because its leader lacks them. */
+  outdated(follower: FollowerPartition): void {
+    this.#outdated.add(follower);
+  }
+
   /** Calls `done` with null, at once or later, when the records from `offset` on may be removed. */
   prepare(replica: Replica, follower: FollowerPartition, offset: number, done: Removal['done']): void {
     const { logStartOffset, logEndOffset } = follower.log;
     const from = Math.max(offset, logStartOffset);
+    const isOutdated = this.#outdated.delete(follower);
     if (from >= logEndOffset) return done(null);
-    if (this.#areUncommitted(replica, follower, from)) {
+    if (!isOutdated && this.#areUncommitted(replica, follower, from)) {
       const { topic, partition } = replica.identity;
       const fields = { topic, partition, from, to: logEndOffset };
       this.#options.ports.log.info('records that the leader does not have are removed', fields);
       return done(null);
     }
-    this.#waiting.set(follower, { replica, follower, offset, done });
+    this.#waiting.set(follower, { replica, follower, offset, isOutdated, done });
     this.#beginNext();
   }
 
@@ -105,7 +113,7 @@ export class RecordRemovals {
     }
   }
 
-  #setAside({ replica, follower, offset, done }: Removal, ended: () => void): void {
+  #setAside({ replica, follower, offset, isOutdated, done }: Removal, ended: () => void): void {
     const { entropy, log } = this.#options.ports;
     const { topic, topicId, partition } = replica.identity;
     const id = new Uint8Array(16);
@@ -117,7 +125,8 @@ export class RecordRemovals {
       if (failure === null) {
         const command = dumpCommandOf(finished);
         const fields = { topic, partition, from, to: follower.log.logEndOffset, command };
-        log.warn(from < follower.highWatermark ? COMMITTED : MAYBE_COMMITTED, fields);
+        const diverged = from < follower.highWatermark ? COMMITTED : MAYBE_COMMITTED;
+        log.warn(isOutdated ? OUTDATED : diverged, fields);
       }
       done(failure);
       ended();
@@ -133,6 +142,9 @@ const COMMITTED =
 const MAYBE_COMMITTED =
   'records that the leader does not have are removed; they may have been acknowledged, so they were set aside, and the ' +
   'command prints them';
+const OUTDATED =
+  'a compacted log is copied again, because it may have missed tombstones or transaction markers; its old records were ' +
+  'set aside, and can be deleted when the replica is in sync';
 const BLOCKED =
   'replicas do not follow their leaders: they must first set records aside and remove them, but cannot write the files. ' +
   'They keep the records and try again. Make space on the disk, or remove the cause in `why`';

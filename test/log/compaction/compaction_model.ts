@@ -60,17 +60,19 @@ export class CompactionModel {
     const compactedEnd = run.bases.find((base) => base >= cleanedTo) ?? endOffset;
     const compacted = this.batches.filter(({ lastOffset }) => lastOffset < compactedEnd);
     const lastCompacted = compacted.at(-1);
+    const lastExpired = compacted.findLast(({ horizonMs }) => horizonMs >= 0 && horizonMs <= run.nowMs);
     const left = new Set(this.batches.filter((batch) => !batch.isMarker).map((batch) => batch.transaction));
     this.batches = this.batches.filter((batch) => {
       if (!compacted.includes(batch)) return true;
       const isPastHorizon = batch.horizonMs >= 0 && batch.horizonMs <= run.nowMs;
-      const isNeeded = batch === lastCompacted || batch === this.#lastOf(batch.producerId);
+      const isNeeded = batch === lastCompacted || batch === lastExpired || batch === this.#lastOf(batch.producerId);
       if (batch.isMarker) {
         if (left.has(batch.transaction)) return true;
         if (isPastHorizon) return isNeeded;
         if (batch.horizonMs < 0) batch.horizonMs = run.nowMs + run.deleteRetentionMs;
         return true;
       }
+      const hadRecords = batch.records.length > 0;
       if (isCommitted(batch)) {
         batch.records = batch.records.filter((record) => {
           if (record.offset >= cleanedTo) return true;
@@ -82,6 +84,7 @@ export class CompactionModel {
       const hasTombstone = batch.records.some(({ value }) => value === null);
       const mayWait = batch.magic === 2 && batch.horizonMs < 0 && batch.lastOffset < cleanedTo;
       if (hasTombstone && mayWait) batch.horizonMs = run.nowMs + run.deleteRetentionMs;
+      if (hadRecords && batch.records.length === 0 && batch !== lastExpired) batch.horizonMs = -1;
       return batch.records.length > 0 || (isNeeded && batch.magic === 2);
     });
     return cleanedTo;

@@ -44,7 +44,7 @@ test('tombstones and markers stay while a replica is away, and for delete.retent
   assert.deepEqual(run(30_000, true), { offsets: [1, 3, 4, 5], deletionsKept: 3 });
   run(40_000, false);
   assert.deepEqual(run(40_999, false), { offsets: [1, 3, 5], deletionsKept: 0 });
-  assert.deepEqual(run(41_000, false).offsets, [5]);
+  assert.deepEqual(run(41_000, false).offsets, [3, 5], 'the last expired batch stays');
 });
 
 test('tombstones and markers whose time has come stay too while a replica is away', () => {
@@ -52,5 +52,5 @@ test('tombstones and markers whose time has come stay too while a replica is awa
   run(10_000, false);
   run(10_001, false);
   assert.deepEqual(run(20_000, true).offsets, [1, 3, 5]);
-  assert.deepEqual(run(20_000, false).offsets, [5]);
+  assert.deepEqual(run(20_000, false).offsets, [3, 5]);
 });

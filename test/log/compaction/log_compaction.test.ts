@@ -291,7 +291,8 @@ for (const [when, what] of ['compaction', 'retention and compaction'].flatMap((h
     const log = machine.open(config);
     const write = (key: string, producerId = -1, isMarker = false): void => {
       const offset = log.logEndOffset;
-      const record = { offset, key, value: 'value', timestamp: machine.clock.wallMs() };
+      // The tombstone becomes the last expired batch, so that the marker can go.
+      const record = { offset, key, value: key === 'c' ? null : 'value', timestamp: machine.clock.wallMs() };
       const ofProducer =
         producerId < 0 ? {} : { producerId, transaction: { isAborted: true }, baseSequence: 0, isMarker };
       const batch = { ...plainBatch, ...ofProducer, baseOffset: offset, lastOffset: offset, records: [record] };

@@ -10,7 +10,9 @@ import * as wire from '../../processes/transaction_exchanges.ts';
 import { OFFSETS, TRANSACTIONS, type Producer } from '../../processes/transaction_exchanges.ts';
 import { logEndOf } from '../checkers/replica_comparison.ts';
 import { askNode } from '../clients/single_request.ts';
+import { copyOf, restore } from '../operations/disk_copies.ts';
 import { replaceMethod } from '../planted/planted_bug.ts';
+import type { SimNode } from '../sim_node.ts';
 import { GROUP, TOPIC, TransactionScenario } from './transaction_scenario.ts';
 
 const { INVALID_PRODUCER_EPOCH, INVALID_TXN_STATE, PRODUCER_FENCED, TRANSACTION_ABORTABLE } = ErrorCode;
@@ -314,6 +316,10 @@ const EAGER_COMPACTION = {
   'delete.retention.ms': '1000',
 };
 
+function hasSetAside({ disk }: SimNode): boolean {
+  return [...copyOf(disk).keys()].some((path) => path.includes('-stray'));
+}
+
 /** Replaces one key for ten times `delete.retention.ms`. */
 function churn(scenario: TransactionScenario, write: (count: number) => wire.Exchange): void {
   for (let count = 0; count < 10; count++) {
@@ -348,6 +354,7 @@ test('a replica leaves in mid-transaction, returns long after compactions, and l
   scenario.recover();
   scenario.failOver(TOPIC);
   assert.equal(scenario.leader(TOPIC), absent);
+  assert.ok(!hasSetAside(absent), 'it need not be copied again');
   const table = () => {
     const { entries, isStable } = scenario.read(0);
     assert.ok(isStable);
@@ -358,6 +365,31 @@ test('a replica leaves in mid-transaction, returns long after compactions, and l
   assert.deepEqual(table(), { committed: 'committed', filler: '9' });
   for (const node of [leader, absent]) assert.deepEqual(new Set(storedKeys(node)), new Set(['committed', 'filler']));
 });
+
+for (const missed of ['marker', 'tombstone']) {
+  test(`a replica from a backup is copied again if compaction has removed a ${missed} that it lacks`, () => {
+    using scenario = new TransactionScenario({ replicas: [[3, 4, 2]], configs: EAGER_COMPACTION });
+    const restored = scenario.node(4);
+    const producer = scenario.init('writer', 1);
+    if (missed === 'marker') scenario.write(producer, 'gone');
+    else scenario.must(scenario.producing(null, 0, ['gone', 'old']));
+    const backup = copyOf(restored.disk);
+    if (missed === 'marker') {
+      scenario.end(producer, false);
+      scenario.write(producer, 'filler');
+      scenario.end(producer, true);
+    } else scenario.must(scenario.producing(null, 0, ['gone', null]));
+    churn(scenario, (count) => scenario.producing(null, 0, ['filler', `${count}`]));
+    restored.kill();
+    scenario.world.runFor(10_000);
+    restore(restored.disk, backup);
+    scenario.recover();
+    scenario.failOver(TOPIC);
+    assert.equal(scenario.leader(TOPIC), restored);
+    assert.deepEqual(Object.fromEntries(scenario.read(0).entries), { filler: '9' });
+    assert.ok(hasSetAside(restored));
+  });
+}
 
 test('a plain commit between a transactional one and its marker wins after compactions and new coordinators', () => {
   using scenario = new TransactionScenario({ configs: EAGER_COMPACTION });
