@@ -1,5 +1,7 @@
 import type { KeyObject } from 'node:crypto';
 import { lateCrypto } from '../late_modules.ts';
+import { Der } from './der.ts';
+import { checkKeyIterations } from './iterations.ts';
 import { KEY_WITHOUT_CERTIFICATE, StoreError, unreadableKey, type Store } from './store.ts';
 
 /** Reads certificates and private keys in PEM, in any order. */
@@ -15,14 +17,17 @@ export function readPem(text: string): Store {
   const certificates = labelled('CERTIFICATE').map((pem) => new (lateCrypto().X509Certificate)(pem));
   return {
     trusted: certificates,
-    keys: (password) =>
-      labelled('PRIVATE KEY').map((pem) => {
+    keys(password) {
+      const encrypted = blocks.filter(([, label]) => label === 'ENCRYPTED PRIVATE KEY');
+      checkKeyIterations(encrypted.map(({ 2: body }) => new Der(Buffer.from(body!, 'base64'))));
+      return labelled('PRIVATE KEY').map((pem) => {
         const key = privateKeyOf(pem, password);
         if (certificates.length === 0) throw new StoreError('it has no certificate; put that into the same file');
         const own = certificates.find((certificate) => certificate.checkPrivateKey(key));
         if (own === undefined) throw new StoreError(KEY_WITHOUT_CERTIFICATE);
         return { key, chain: [own, ...certificates.filter((other) => other !== own)] };
-      }),
+      });
+    },
   };
 }
 

@@ -1,6 +1,7 @@
 import type { KeyObject, X509Certificate } from 'node:crypto';
 import { lateCrypto } from '../late_modules.ts';
 import { Der } from './der.ts';
+import { checkIterations, checkKeyIterations, iterationsOf } from './iterations.ts';
 import { decrypt, hasValidMac } from './pkcs12_ciphers.ts';
 import { KEY_WITHOUT_CERTIFICATE, StoreError, unreadableKey, WRONG_STORE_PASSWORD } from './store.ts';
 import type { KeyEntry, Store } from './store.ts';
@@ -18,6 +19,8 @@ export function readPkcs12(bytes: Buffer, password: string | null): Store {
   if (mac !== undefined && password !== null && !hasValidMac(safes, mac, password)) {
     throw new StoreError(WRONG_STORE_PASSWORD);
   }
+  const encryptedSafes = new Der(safes).children.filter((safe) => safe.at(0).identifier !== PLAIN_SAFE);
+  checkIterations(encryptedSafes.map((safe) => iterationsOf(safe.at(1).at(0).at(1).at(1))));
   const bags = new Der(safes).children.flatMap((safe) => bagsOf(safe, password ?? ''));
   const keyBags = bags.filter((bag) => [KEY_BAG, ENCRYPTED_KEY_BAG].includes(bag.at(0).identifier));
   // A former certificate of a key can still be in the file. The present one has the id of the key, and must be found first.
@@ -32,7 +35,10 @@ export function readPkcs12(bytes: Buffer, password: string | null): Store {
   );
   return {
     trusted: certificates.filter((_, index) => isTrusted(certificateBags[index]!)),
-    keys: (keyPassword) => keyBags.map((bag) => entryOf(keyOf(bag, [keyPassword, password]), certificates)),
+    keys(keyPassword) {
+      checkKeyIterations(keyBags.map((bag) => bag.at(1).at(0)));
+      return keyBags.map((bag) => entryOf(keyOf(bag, [keyPassword, password]), certificates));
+    },
   };
 }
 

@@ -2,13 +2,16 @@ import { createRequire } from 'node:module';
 import type * as Forge from 'node-forge';
 import { lateCrypto } from '../late_modules.ts';
 import { SEQUENCE, type Der } from './der.ts';
+import { checkIterations, PBES2 } from './iterations.ts';
 import { StoreError } from './store.ts';
 
 /** Returns whether the MAC of a PKCS #12 file fits its content. `mac` is a digest with its algorithm, a salt and a count. */
 export function hasValidMac(content: Buffer, mac: Der, password: string): boolean {
   const digest = known(DIGESTS, mac.at(0).at(0).at(0));
   const expected = mac.at(0).at(1).octets;
-  const key = derive(password, mac.at(1), mac.children[2]?.integer ?? 1, 'mac', expected.length, digest);
+  const count = mac.children[2]?.integer ?? 1;
+  checkIterations([count]);
+  const key = derive(password, mac.at(1), count, 'mac', lateCrypto().hash(digest, '', 'buffer').length, digest);
   return lateCrypto().createHmac(digest, key).update(content).digest().equals(expected);
 }
 
@@ -96,7 +99,7 @@ const DIGESTS: Readonly<Record<string, Digest>> = {
 };
 
 const SCHEMES: Readonly<Record<string, Cipher | 'PBES2'>> = {
-  '1.2.840.113549.1.5.13': 'PBES2',
+  [PBES2]: 'PBES2',
   '1.2.840.113549.1.12.1.3': { name: 'des-ede3-cbc', keyBytes: 24 },
   '1.2.840.113549.1.12.1.5': { name: 'rc2', keyBytes: 16 },
   '1.2.840.113549.1.12.1.6': { name: 'rc2', keyBytes: 5 },

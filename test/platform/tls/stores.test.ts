@@ -136,3 +136,32 @@ test('a subject is spelled as by Java, so that the ACLs of Apache Kafka match', 
   const odd = String.raw`2.5.4.5=#130137,1.2.840.113549.1.9.1=#16056140622e63,CN=x\+y,OU=a+UID=b,O=Acme\, \"Inc\" \<x\>\;\#\\,STREET=A\=1,L=\ Jena\ ,ST=Thüringen,C=DE,DC=org`;
   assert.equal(subjectIn('odd.pem'), odd);
 });
+
+test('a store whose password takes too many iterations is refused before the first', (t) => {
+  const value = (tag: string, ...parts: string[]): string =>
+    `${tag}82${(parts.join('').length / 2).toString(16).padStart(4, '0')}${parts.join('')}`;
+  const sequence = (...parts: string[]): string => value('30', ...parts);
+  const pkcs = (arcs: string): string => value('06', '2a864886f70d01', arcs);
+  const typed = (arcs: string, content: string): string => sequence(pkcs(arcs), value('a0', content));
+  const plain = (...parts: string[]): string => typed('0701', value('04', sequence(...parts)));
+  const file = (...parts: string[]): Buffer => Buffer.from(sequence('020103', ...parts), 'hex');
+  const [bytes, threeMillion, sixMillion] = [value('04', '00'.repeat(16)), '02032dc6c0', '02035b8d80'];
+  const pbes2 = (derivation: string, ...numbers: string[]): string =>
+    sequence(pkcs('050d'), sequence(sequence(derivation, sequence(bytes, ...numbers))));
+  const key = sequence(pbes2(pkcs('050c'), threeMillion), bytes);
+  const scryptKey = sequence(pbes2('06092b06010401da47040b', '020180', '020103', '02023d09'), bytes);
+  const tripleDes = sequence(pkcs('0c0103'), sequence(bytes, sixMillion));
+  const pem = (hex: string): string =>
+    `-----BEGIN ENCRYPTED PRIVATE KEY-----${Buffer.from(hex, 'hex').toString('base64')}-----END ENCRYPTED PRIVATE KEY-----`;
+  const stores = {
+    mac: file(plain(), sequence(sequence(sequence('06052b0e03021a'), bytes), bytes, sixMillion)),
+    certificates: file(plain(typed('0706', sequence('020100', sequence(pkcs('0701'), tripleDes, bytes))))),
+    keys: file(plain(plain(typed('0c0a0102', key).repeat(2)))),
+    pem: pem(key).repeat(2),
+    scrypt: pem(scryptKey),
+  };
+  for (const [name, content] of Object.entries(stores)) {
+    const problem = chains({ path: fileWith(t, content), type: 'JKS', password: STORE, keyPassword: KEY });
+    assert.match(problem, /takes 6000000 iterations/, name);
+  }
+});
