@@ -44,21 +44,23 @@ export function checkOwnConfigs<R extends Resource>(
   if (host.node.isControllerListener(origin.listener)) return null;
   const rights = new Rights(host.authorizer, session);
   const refused = new Map<R, ResourceOutcome>();
+  const own: R[] = [];
   for (const resource of body.resources) {
     const { resourceType, resourceName } = resource;
     if (resourceType !== configResourceType.broker || !/^\d{1,10}$/.test(resourceName)) continue;
-    const outcome =
-      Number(resourceName) === host.node.nodeId
-        ? plan(configsOf(host, rights), [resource]).outcomes[0]!
-        : ofOtherBroker(resource, host.node.nodeId, rights);
-    if (outcome.errorCode !== ErrorCode.NONE) refused.set(resource, outcome);
+    if (Number(resourceName) === host.node.nodeId) own.push(resource);
+    else refused.set(resource, ofOtherBroker(resource, host.node.nodeId, rights));
+  }
+  // One plan for all rejects repetitions, each of which would resolve the whole configuration and read its stores.
+  for (const [at, outcome] of plan(configsOf(host, rights), own).outcomes.entries()) {
+    if (outcome.errorCode !== ErrorCode.NONE) refused.set(own[at]!, outcome);
   }
   if (refused.size === 0) return null;
   return {
     rest: { ...body, resources: body.resources.filter((resource) => !refused.has(resource)) },
     complete: ({ responses, ...response }) => {
-      const others = [...responses];
-      return { ...response, responses: body.resources.map((resource) => refused.get(resource) ?? others.shift()!) };
+      let next = 0;
+      return { ...response, responses: body.resources.map((resource) => refused.get(resource) ?? responses[next++]!) };
     },
   };
 }

@@ -17,6 +17,14 @@ export function nearestName(written: string, candidates: Iterable<string>): stri
   return best;
 }
 
+export type NameSearch = typeof nearestName;
+
+/** Returns `nearestName` for one request of a client. It gives up after 100 names, because each search is slow. */
+export function limitedNameSearch(): NameSearch {
+  let searchesLeft = 100;
+  return (written, candidates) => (searchesLeft-- > 0 ? nearestName(written, candidates) : null);
+}
+
 function editDistance(a: string, b: string): number {
   let beforePrevious: number[] = [];
   let previous = Array.from({ length: b.length + 1 }, (_, index) => index);

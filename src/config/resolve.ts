@@ -9,7 +9,7 @@ import { findNodeKey, NODE_KEYS } from './keys.ts';
 import { STORED_KEYS } from './keys/replication.ts';
 import { findBrokerKey, readListenerKey } from './listener_keys.ts';
 import { checkLockOut } from './lock_out.ts';
-import { nearestName } from './nearest.ts';
+import { limitedNameSearch, type NameSearch } from './nearest.ts';
 import type { NodeConfig } from './node_config.ts';
 import { shownUrl } from './oauth_endpoint.ts';
 import { DEFAULT_ORIGIN, type ConfigEntry } from './origin.ts';
@@ -66,30 +66,31 @@ export function resolveConfig(sources: ConfigSources): ResolvedConfig {
     ]),
   );
   const listenerSettings = new Map<string, StoredConfig>();
-  const withoutEffect: string[] = [];
+  const withoutEffect = new Set<string>();
+  const search = limitedNameSearch();
 
   for (const entry of written.values()) {
     const key = findNodeKey(entry.name);
     const ofListener = readListenerKey(entry.name);
     if (key !== null && isHarmlessMistake(key, entry, written)) {
-      withoutEffect.push(entry.name);
+      withoutEffect.add(entry.name);
     } else if (key !== null) {
       const setting = readSetting(key, entry, findings);
       if (setting !== null) settings.set(key.name, setting);
-      if (key.effect === null) withoutEffect.push(entry.name);
+      if (key.effect === null) withoutEffect.add(entry.name);
     } else if (ofListener !== null) {
       const setting = readSetting({ ...ofListener.base, name: entry.name }, entry, findings);
       if (setting !== null) listenerSettings.set(ofListener.normalisedName, setting);
-      if (!ofListener.hasEffect) withoutEffect.push(entry.name);
+      if (!ofListener.hasEffect) withoutEffect.add(entry.name);
     } else if (pluginNames.test(entry.name)) {
-      if (!entry.name.startsWith('config.providers.')) withoutEffect.push(entry.name);
+      if (!entry.name.startsWith('config.providers.')) withoutEffect.add(entry.name);
     } else {
-      warnUnknown(entry, findings);
+      warnUnknown(entry, search, findings);
     }
   }
-  if (withoutEffect.length > 0) {
+  if (withoutEffect.size > 0) {
     findings.warnings.push(
-      `these configs of Apache Kafka have no effect in Millrace: ${withoutEffect.sort().join(', ')}`,
+      `these configs of Apache Kafka have no effect in Millrace: ${[...withoutEffect].sort().join(', ')}`,
     );
   }
 
@@ -106,7 +107,7 @@ export function resolveConfig(sources: ConfigSources): ResolvedConfig {
     const key = findBrokerKey(entry.name);
     // The value of an unknown key may be a password.
     if (key === null && !PROVIDER_KEYS.test(entry.name)) continue;
-    const isUsed = !withoutEffect.includes(entry.name);
+    const isUsed = !withoutEffect.has(entry.name);
     reportSlips({ ...entry, isSecret: holdsSecret(entry, key) }, isUsed, findings);
   }
   return {
@@ -226,7 +227,7 @@ function readSetting(key: ConfigKey, entry: ConfigEntry, findings: Findings): St
   return null;
 }
 
-function warnUnknown(entry: ConfigEntry, findings: Findings): void {
+function warnUnknown(entry: ConfigEntry, search: NameSearch, findings: Findings): void {
   const where = `${entry.name} (${entry.origin.place})`;
   if (removedNames.test(entry.name)) {
     findings.warnings.push(`${where} was removed in Apache Kafka 4 and is ignored`);
@@ -242,7 +243,7 @@ function warnUnknown(entry: ConfigEntry, findings: Findings): void {
   const prefix =
     /^listener\.name\.[^.]+\.(?:(?:plain|scram-sha-\d+|oauthbearer|gssapi)\.)?/i.exec(entry.name)?.[0] ?? '';
   const names = NODE_KEYS.map((key) => key.name);
-  const nearest = nearestName(entry.name.slice(prefix.length), names);
+  const nearest = search(entry.name.slice(prefix.length), names);
   const variable = officialVariable(entry.origin.place);
   const hint =
     variable !== null ? `; set ${variable} instead` : nearest === null ? '' : `; did you mean ${prefix}${nearest}?`;

@@ -8,7 +8,7 @@ import {
   type TopicNumberKey,
   type TopicTextKey,
 } from './keys.ts';
-import { nearestName } from './nearest.ts';
+import { nearestName, type NameSearch } from './nearest.ts';
 import type { CleanupPolicy, CompressionType, TimestampType, TopicConfig, WrittenConfig } from './node_config.ts';
 import { configSource, type DynamicConfigs } from './dynamic_configs.ts';
 import { configValueText, InvalidValue, parseConfigValue, quoted, type ConfigValue } from './value.ts';
@@ -83,8 +83,9 @@ export function retentionMs(values: ConfigValues): number {
 export function deriveTopicConfig(
   base: TopicConfig,
   overrides: ReadonlyMap<string, string>,
+  search: NameSearch = nearestName,
 ): TopicConfig | InvalidTopicConfig {
-  const { parsed, refused } = parseOverrides(overrides);
+  const { parsed, refused } = parseOverrides(overrides, search, 1);
   const [first] = refused;
   if (first !== undefined) return new InvalidTopicConfig(first);
   const config = withTopicValues(base, parsed);
@@ -103,7 +104,7 @@ export interface StoredTopicConfig {
  * apply.
  */
 export function storedTopicConfig(base: TopicConfig, stored: ReadonlyMap<string, string>): StoredTopicConfig {
-  const { parsed, refused } = parseOverrides(stored);
+  const { parsed, refused } = parseOverrides(stored, nearestName, Infinity);
   return { config: withTopicValues(base, parsed), ignored: refused };
 }
 
@@ -165,13 +166,18 @@ interface ParsedOverrides {
   readonly refused: readonly string[];
 }
 
-function parseOverrides(overrides: ReadonlyMap<string, string>): ParsedOverrides {
+function parseOverrides(
+  overrides: ReadonlyMap<string, string>,
+  search: NameSearch,
+  refusedMax: number,
+): ParsedOverrides {
   const parsed = new Map<TopicKeyName, ConfigValue>();
   const refused: string[] = [];
   for (const [name, text] of overrides) {
+    if (refused.length === refusedMax) break;
     const key = findTopicConfig(name);
     const value = key === null ? null : parseConfigValue(key, text);
-    if (key === null) refused.push(`Unknown topic config name: ${quoted(name)}${suggestion(name)}`);
+    if (key === null) refused.push(`Unknown topic config name: ${quoted(name)}${suggestion(name, search)}`);
     else if (value instanceof InvalidValue) {
       refused.push(`Invalid value ${quoted(text)} for configuration ${name}: it ${value.requirement}`);
     } else parsed.set(name as TopicKeyName, value);
@@ -180,9 +186,9 @@ function parseOverrides(overrides: ReadonlyMap<string, string>): ParsedOverrides
 }
 
 /** Returns the end of a sentence about an unknown name. Many people write the name of the broker's config. */
-function suggestion(name: string): string {
+function suggestion(name: string, search: NameSearch): string {
   const names = TOPIC_CONFIGS.map((key) => key.name);
-  const nearest = names.find((one) => name === `log.${one}`) ?? nearestName(name, names);
+  const nearest = findTopicConfig(name.replace(/^log\./, ''))?.name ?? search(name, names);
   return nearest === null ? '' : `; did you mean ${nearest}?`;
 }
 

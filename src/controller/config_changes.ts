@@ -68,16 +68,24 @@ function changedList(resourceType: number, change: ConfigChange, present: string
     return new ChangeRejection(`Can't ${verb} to key ${name} because its type is not LIST.`);
   }
   const elements = elementsOf(present ?? key.default ?? '');
-  for (const element of (change.value ?? '').split(',')) {
-    const at = elements.indexOf(element);
-    if (isAppended && at < 0) elements.push(element);
-    if (!isAppended && at >= 0) elements.splice(at, 1);
-  }
-  const list = elements.join(',');
+  const named = (change.value ?? '').split(',');
+  const list = (isAppended ? appended(elements, named) : subtracted(elements, named)).join(',');
   if (utf8Bytes(list) <= VALUE_BYTES_MAX) return list;
   return new ChangeRejection(
     `The configuration value cannot be added because it exceeds the maximum value size of ${VALUE_BYTES_MAX} bytes.`,
   );
+}
+
+function appended(elements: readonly string[], named: readonly string[]): string[] {
+  const added = new Set(named);
+  for (const element of elements) added.delete(element);
+  return [...elements, ...added];
+}
+
+/** Removes an element as often as it is named, as Kafka does. */
+function subtracted(elements: readonly string[], named: readonly string[]): string[] {
+  const mentions = Map.groupBy(named, (element) => element);
+  return elements.filter((element) => mentions.get(element)?.pop() === undefined);
 }
 
 /** Longest text in a record. A longer one could be written, but no node could read it back. */

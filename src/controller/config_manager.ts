@@ -6,7 +6,7 @@ import {
   type ConfigsImage,
 } from '../metadata/configs_image.ts';
 import { metadataRecord } from '../metadata/metadata_record.ts';
-import type { MetadataRecord } from '../metadata/records.ts';
+import { RECORDS_PER_APPEND_MAX, type MetadataRecord } from '../metadata/records.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import { configRecord } from '../protocol/schema/metadata/config_record.ts';
 import { CLUSTER, Operation, Resource } from '../security/authorizer/operations.ts';
@@ -109,7 +109,7 @@ export class ConfigManager {
     for (const resource of resources) {
       const { resourceType, resourceName } = resource;
       const decided = this.#decide(resource, named.get(keyOf(resource))! > 1, changesOf);
-      if (Array.isArray(decided)) records.push(...decided);
+      if (Array.isArray(decided)) for (const record of decided) records.push(record);
       const rejection = Array.isArray(decided) ? null : decided;
       const errorCode = rejection?.errorCode ?? ErrorCode.NONE;
       outcomes.push({ resourceType, resourceName, errorCode, errorMessage: rejection?.message ?? null });
@@ -212,8 +212,12 @@ export function deniedChange(
 /** The type of resource for the levels of loggers. */
 const BROKER_LOGGER = 8;
 
-/** Checks what can be checked without the present configs: duplicate names and missing values. */
+/** Checks what can be checked without the present configs: their number, duplicate names and missing values. */
 function rejectionOfForm({ configs }: ResourceChange): ConfigRejection | null {
+  if (configs.length > RECORDS_PER_APPEND_MAX) {
+    const message = `A request can name at most ${RECORDS_PER_APPEND_MAX} configs of one resource. Split it.`;
+    return { errorCode: ErrorCode.POLICY_VIOLATION, message };
+  }
   const errorCode = ErrorCode.INVALID_REQUEST;
   if (new Set(configs.map(({ name }) => name)).size < configs.length) {
     return { errorCode, message: 'Error due to duplicate config keys' };

@@ -3,7 +3,7 @@ import type { DynamicConfigs } from '../config/dynamic_configs.ts';
 import { combinationProblem, dynamicConfigsProblem } from '../config/dynamic_validation.ts';
 import { GROUP_BOUNDS } from '../config/group_settings.ts';
 import { findClientMetricsConfig, findGroupConfig, GROUP_CONFIGS } from '../config/keys.ts';
-import { nearestName } from '../config/nearest.ts';
+import { limitedNameSearch, type NameSearch } from '../config/nearest.ts';
 import type { TopicConfig, WrittenConfig } from '../config/node_config.ts';
 import { deriveTopicConfig, InvalidTopicConfig } from '../config/topic_config.ts';
 import { InvalidValue, parseConfigValue, quoted, type ConfigValue } from '../config/value.ts';
@@ -34,6 +34,7 @@ export interface ConfigValidationOptions {
 /** Validates the complete configs of a resource. The checks and their order are Kafka's. */
 export class ConfigValidation {
   readonly #options: ConfigValidationOptions;
+  readonly #search = limitedNameSearch();
 
   constructor(options: ConfigValidationOptions) {
     this.#options = options;
@@ -70,7 +71,7 @@ export class ConfigValidation {
   rejectionOfConfigs(resourceType: number, name: string, entries: ReadonlyMap<string, string>): ConfigRejection | null {
     switch (resourceType) {
       case configResourceType.topic: {
-        const config = deriveTopicConfig(this.#options.topicDefaults(), entries);
+        const config = deriveTopicConfig(this.#options.topicDefaults(), entries, this.#search);
         return config instanceof InvalidTopicConfig ? invalidConfig(config.message) : null;
       }
       case configResourceType.broker: {
@@ -96,7 +97,7 @@ export class ConfigValidation {
   #rejectionOfGroup(entries: ReadonlyMap<string, string>): ConfigRejection | null {
     const values = new Map<string, ConfigValue>();
     for (const name of entries.keys()) {
-      if (findGroupConfig(name) === null) return unknownGroupConfig(name);
+      if (findGroupConfig(name) === null) return unknownGroupConfig(name, this.#search);
     }
     for (const [name, text] of entries) {
       const value = parseConfigValue(findGroupConfig(name)!, text);
@@ -158,10 +159,10 @@ const RACK_TAGS = 'streams.rack.aware.assignment.tags';
 const DEAD_LETTER_TOPIC = 'errors.deadletterqueue.topic.name';
 
 /** Suggests a name. Many people write that of the broker's config, or of the client's. */
-function unknownGroupConfig(name: string): ConfigRejection {
+function unknownGroupConfig(name: string, search: NameSearch): ConfigRejection {
   const names = GROUP_CONFIGS.map((key) => key.name);
   const related = [name.replace(/^group\./, ''), `consumer.${name}`, `streams.${name}`];
-  const meant = related.filter((one) => names.includes(one)).join(' or ') || nearestName(name, names);
+  const meant = related.filter((one) => findGroupConfig(one) !== null).join(' or ') || search(name, names);
   return invalidConfig(`Unknown group config name: ${quoted(name)}${meant === null ? '' : `; did you mean ${meant}?`}`);
 }
 

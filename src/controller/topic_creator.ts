@@ -1,4 +1,5 @@
 import { uuidOfRandomBytes, type Uuid } from '../base/uuid.ts';
+import { limitedNameSearch } from '../config/nearest.ts';
 import { commandToStoreReplicas, DEFAULT_REPLICAS_KEY, STORED_REPLICAS_KEY } from '../config/replica_defaults.ts';
 import { deriveTopicConfig, InvalidTopicConfig } from '../config/topic_config.ts';
 import { CLUSTER_DEFAULT, configResourceType } from '../metadata/configs_image.ts';
@@ -84,6 +85,7 @@ export interface TopicCreatorOptions {
 /** Plans new topics. Checks in Kafka's order. Returns records and changes nothing. */
 export class TopicCreator {
   readonly #options: TopicCreatorOptions;
+  readonly #search = limitedNameSearch();
 
   constructor(options: TopicCreatorOptions) {
     this.#options = options;
@@ -143,7 +145,7 @@ export class TopicCreator {
       if (value === null) return `Null value not supported for topic configs: ${name}`;
       overrides.set(name, value);
     }
-    const config = deriveTopicConfig(this.#options.defaults().config, overrides);
+    const config = deriveTopicConfig(this.#options.defaults().config, overrides, this.#search);
     return config instanceof InvalidTopicConfig ? config.message : null;
   }
 

@@ -78,3 +78,8 @@ test('a client without rights learns neither the start file nor the id of the br
   deepEqual(checked!.rest.resources, []);
   deepEqual(responses[0], { ...responses[1], resourceName: '2', errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED });
 });
+
+test('a request that repeats this broker is rejected without a check of each repetition', () => {
+  const change: Change = [BROKER, '2', 'background.threads', '60'];
+  match(check(false, change, change)!.complete({ responses: [] }).responses[1]!.errorMessage!, /at most once/);
+});

@@ -357,3 +357,18 @@ test('each type of resource needs its own permission, which is checked before na
     '-',
   ]);
 });
+
+test('a resource with more configs than fit into a decision is rejected', () => {
+  const configs = Array.from({ length: 150_000 }, (_, at) => remove(`k${at}`));
+  const { outcomes } = new Cluster().manager.planIncremental([{ resourceType: broker, resourceName: '', configs }]);
+  assert.equal(outcomes[0]!.errorCode, ErrorCode.POLICY_VIOLATION);
+});
+
+test('only the first 100 misspelled configs of a request get a suggestion', () => {
+  const resources = Array.from({ length: 60 }, (_, at) => [
+    { resourceType: topic, resourceName: `t${at}`, configs: [set('retension.ms', '1'), set('segmend.ms', '1')] },
+    { resourceType: group, resourceName: `g${at}`, configs: [set('consumer.sesion.timeout.ms', '1')] },
+  ]);
+  const { outcomes } = new Cluster().manager.planIncremental(resources.flat());
+  assert.equal(outcomes.filter(({ errorMessage }) => errorMessage!.includes('did you mean')).length, 100);
+});
