@@ -20,6 +20,16 @@ export function mayAskControl(apiKey: number, rights: Rights): boolean {
   return rights.allows(operation, Resource.Cluster, CLUSTER);
 }
 
+/** Returns whether a client has any of the permissions that an API can need, on whichever resource. */
+export function hasSomePermission(apiKey: number, rights: Rights): boolean {
+  return apiTable.get(apiKey)!.permissions.some((permission) => {
+    if (permission === 'none' || permission === 'super user') return rights.isSuperUser;
+    const [name, resource] = permission.split(' ') as [keyof typeof Operation, keyof typeof Resource];
+    // Create and Delete on the cluster stand in for those on topics.
+    return [Resource[resource], Resource.Cluster].some((type) => rights.allowsSome(Operation[name], type));
+  });
+}
+
 /** Tells a client what it lacks after `mayAskControl` has returned false. */
 export function missingPermission(apiKey: number): string {
   const { name, permissions } = apiTable.get(apiKey)!;

@@ -131,7 +131,7 @@ export class Dispatcher {
         this.#withoutSpace.add(connection);
         return;
       }
-      if (!isProduce && this.#requests.memory.isCrowded && this.#mayNeedHeap(connection, place, length)) {
+      if (!isProduce && !isLogin && this.#requests.memory.isCrowded && this.#mayNeedHeap(connection, place, length)) {
         this.#withoutHeap.add(connection);
         return;
       }

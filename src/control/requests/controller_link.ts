@@ -1,4 +1,4 @@
-import { mayAskControl } from '../../api/cluster_permission.ts';
+import { hasSomePermission, mayAskControl } from '../../api/cluster_permission.ts';
 import { assert } from '../../base/assert.ts';
 import type { ReceivedCall } from '../../calls/call_header.ts';
 import type { EncodedCall } from '../../calls/call_kind.ts';
@@ -43,6 +43,8 @@ export interface Caller extends ForwardingSender {
 interface ForwardingSender extends Sender {
   /** Whether the request has more than `SMALL_REQUEST_BYTES_MAX`. */
   readonly isLarge?: boolean;
+  /** Whether the request is large, and the ACLs of this node allow its client nothing of that kind. */
+  readonly isSuspect?: boolean;
 }
 
 /** Executes a request on the active controller. */
@@ -72,11 +74,14 @@ export class ControllerLink {
   readonly #forNode: Peers;
   /** Connections for the requests of clients. */
   readonly #forClients: Peers;
-  /**
-   * Connections for large requests of clients. A request or response that is too long ends its connection at each attempt,
-   * and a client needs no permission to cause that.
-   */
+  /** Connections for large requests of clients. A request or response that is too long ends its connection. */
   readonly #forLarge: Peers;
+  /**
+   * Connections for suspect requests. The controller may know of a permission that this node does not, so it still decides.
+   * But they go one at a time and are not repeated, because they hold memory for which other requests wait.
+   */
+  readonly #forSuspect: Peers;
+  #isSuspectUnderWay = false;
   /** Connections for reassignments, with the number of unanswered requests of each. */
   readonly #forMoves = new Map<Peers, number>();
   /** All of these connections. */
@@ -117,6 +122,7 @@ export class ControllerLink {
     this.#forNode = this.#newClient();
     this.#forClients = this.#newClient();
     this.#forLarge = this.#newClient();
+    this.#forSuspect = this.#newClient();
     this.#forwarded = new ForwardedRequests(clock, REQUEST_TIMEOUT_MS);
     this.#heartbeatPatienceMs = config.membership.sessionTimeoutMs / 4;
     this.#clock = clock;
@@ -168,16 +174,21 @@ export class ControllerLink {
     assert(kind.route === 'active controller', 'the table routes a forwarded call to the active controller');
     const executeCall = (call: ReceivedCall): void => {
       const isLarge = call.body.remaining > SMALL_REQUEST_BYTES_MAX;
+      const rights = this.#rightsOf(call);
+      const isSuspect = isLarge && !hasSomePermission(kind.request.apiKey!, rights);
+      if (isSuspect && this.#isSuspectUnderWay) return call.fail();
       // Names that were not UTF-8 have grown since the shard counted them, and the controller will count again.
       call.body.longNamesLeft = LONG_NAMES_MAX;
       const body = argumentsOf(kind, call);
       if (body === null) return;
       const answer = answerOf(kind, call);
-      const caller = { client: call.client, apiVersion: call.apiVersion, rights: this.#rightsOf(call), isLarge };
+      const caller = { client: call.client, apiVersion: call.apiVersion, rights, isLarge, isSuspect };
       const route = (rest: typeof body, answerRest: typeof answer): void =>
-        this.#route(call, answerRest, (attempted) => this.#attempt(kind, rest, execute, call, caller, attempted));
+        this.#route(call, caller, answerRest, (attempted) =>
+          this.#attempt(kind, rest, execute, call, caller, attempted),
+        );
       if (gate === undefined) route(body, answer);
-      else gate(body, answer, route, caller.rights);
+      else gate(body, answer, route, rights);
     };
     return { kind, execute: executeCall };
   }
@@ -187,14 +198,17 @@ export class ControllerLink {
     return new Rights(this.#authorizer, new Session(client.principal, client.address, client.isByToken));
   }
 
-  /** Makes as many attempts as the call's header asks for, and ends the call. */
+  /** Makes as many attempts as the call's header asks for, or one for a suspect request, and ends the call. */
   #route<Response>(
     call: ReceivedCall,
+    { isSuspect = false }: Caller,
     answer: (response: Response) => void,
     attempt: (attempted: (outcome: Attempt<Response>) => void) => void,
   ): void {
     const refused = (refusal: Refusal): void => refuse(call, refusal);
-    if (call.forwarding === 'repeatedly') return this.#forwarded.run(attempt, answer, () => call.fail(), refused);
+    if (call.forwarding === 'repeatedly' && !isSuspect) {
+      return this.#forwarded.run(attempt, answer, () => call.fail(), refused);
+    }
     attempt(({ response, refusal }) => {
       if (refusal !== undefined) refused(refusal);
       else if (response === null) call.fail();
@@ -259,6 +273,7 @@ export class ControllerLink {
     answered: Answered<Response>,
     sender: ForwardingSender = THIS_NODE,
   ): boolean {
+    if (sender.isSuspect === true) return this.#sendSuspect(api, body, answered, sender);
     const isMove = api.request.apiKey === ApiKey.AlterPartitionReassignments;
     const shared = sender.isLarge === true ? this.#forLarge : this.#forClients;
     if (!isMove) return this.#send(shared, api, body, answered, sender);
@@ -270,6 +285,22 @@ export class ControllerLink {
     };
     const isSent = this.#send(peers, api, body, ended, sender);
     count(isSent ? 1 : 0);
+    return isSent;
+  }
+
+  #sendSuspect<Request extends Fields, Response extends Fields>(
+    api: PeerApi<Request, Response>,
+    body: Encodable<Message<Request>>,
+    answered: Answered<Response>,
+    sender: Sender,
+  ): boolean {
+    const ended: typeof answered = (response, failure) => {
+      this.#isSuspectUnderWay = false;
+      answered(response, failure);
+    };
+    this.#isSuspectUnderWay = true;
+    const isSent = this.#send(this.#forSuspect, api, body, ended, sender);
+    this.#isSuspectUnderWay &&= isSent;
     return isSent;
   }
 

@@ -25,6 +25,11 @@ export class Rights {
   wouldAllow(operation: Operation, resource: Resource, name: string): boolean {
     return this.#authorizer.wouldAllow(this.session, operation, resource, name);
   }
+
+  /** Returns whether there is any name for which the operation is allowed. */
+  allowsSome(operation: Operation, resource: Resource): boolean {
+    return this.#authorizer.allowsSome(this.session, operation, resource);
+  }
 }
 
 /** For what a node asks of itself. */

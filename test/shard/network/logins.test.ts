@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Request } from '../../../src/api/request.ts';
 import type { ListenerSasl } from '../../../src/config/sasl_config.ts';
 import { ErrorCode } from '../../../src/protocol/errors.ts';
 import { fetchRequest } from '../../../src/protocol/schema/01_fetch.ts';
@@ -236,4 +237,11 @@ test('a listener without SASL rejects both requests, and stays usable', () => {
   const responses = shard.send(shard.connect(1), handshake(), authenticate(ALICE), METADATA);
   assert.deepEqual(responses.slice(0, 2).map(errorOf), [ErrorCode.ILLEGAL_SASL_STATE, ErrorCode.ILLEGAL_SASL_STATE]);
   assert.equal(responses.length, 3);
+});
+
+test('a long token, as of OAuth or Kerberos, does not wait for the memory of other requests', () => {
+  const password = 'p'.repeat(2000);
+  const shard = new SecureShard({ mechanisms: [mechanism('PLAIN', { user_alice: password })] });
+  shard.requests.memory.holdDecoded({ decodedBytes: 0 } as Request, 600_000);
+  assert.deepEqual(shard.send(shard.connect(), handshake(), authenticate(`\0alice\0${password}`)).map(errorOf), [0, 0]);
 });

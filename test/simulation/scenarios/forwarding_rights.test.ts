@@ -280,10 +280,23 @@ test('a request that outgrows a limit on its way to the controller does not hold
   sendGrowing(40, 1500);
   world.runFor(500);
   assert.equal(closings(), 0, 'too many long names are not forwarded');
+  sendGrowing(60, 1200);
+  world.runFor(2000);
+  assert.equal(closings(), 1, 'that of a user without permissions is not repeated');
+  const topicNames = Array.from({ length: 400 }, (_, at) => `${at}${'a'.repeat(200)}`);
+  const deleteMany = (user: string): number =>
+    cluster.ask(user, edge, { ...Calls.DeleteTopics, version: 1 }, { topicNames, timeoutMs: 0 }).responses[0]!
+      .errorCode;
+  assert.deepEqual(['admin', 'alice'].map(deleteMany), [
+    ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+    TOPIC_AUTHORIZATION_FAILED,
+  ]);
+  cluster.grant('alice', Operation.Delete, 'own');
+  world.runFor(500);
   for (let sent = 0; sent < 5; sent++) sendGrowing(60, 1200);
   for (let asked = 0; asked < 10; asked++) {
     assert.deepEqual(codesOf(cluster.create('local', edge, 'a')), [TOPIC_AUTHORIZATION_FAILED]);
     world.runFor(7);
   }
-  assert.ok(closings() > 0, 'the frames are too long for the controller');
+  assert.ok(closings() > 6, 'the frames are too long for the controller');
 });
