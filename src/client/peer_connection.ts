@@ -61,6 +61,8 @@ export class PeerConnection implements SocketEvents {
   #versions: ServedVersions | null = null;
   #phase: 'delayed' | 'connecting' | 'greeting' | 'logging-in' | 'open' | 'over' = 'delayed';
   #socket: Socket | null = null;
+  /** Whether the server has accepted the TCP connection. */
+  #isAccepted = false;
   /** Requests that were not sent yet, and those without a response, in order. */
   #waiting: Pending[] = [];
   readonly #sent: SentRequest[] = [];
@@ -101,7 +103,7 @@ export class PeerConnection implements SocketEvents {
   tick(nowMs: number): void {
     if (this.#phase === 'delayed' && nowMs >= this.#connectMs) this.#connect();
     if (nowMs < this.#deadlineMs()) return;
-    const cause = this.#phase === 'delayed' || this.#phase === 'connecting' ? 'not-accepted' : 'silence';
+    const cause = this.#isAccepted ? 'silence' : 'not-accepted';
     this.end({ failure: 'timed-out', why: 'there was no response in time', cause });
   }
 
@@ -125,8 +127,13 @@ export class PeerConnection implements SocketEvents {
     this.#options.failed([...this.#sent.map(({ request }) => request), ...this.#waiting], failure);
   }
 
+  handshaking(): void {
+    this.#isAccepted = true;
+  }
+
   connected(): void {
     if (this.#phase !== 'connecting') return;
+    this.#isAccepted = true;
     this.#phase = 'greeting';
     for (const pending of this.#waiting) if ('connected' in pending) pending.connected();
     this.#write(this.#greeting(), GREETING_VERSIONS[this.#options.role]);

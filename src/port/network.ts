@@ -164,6 +164,8 @@ export interface Socket {
 }
 
 export interface SocketEvents {
+  /** The server has accepted the TCP connection of a `connect` with TLS, and the handshake begins. */
+  handshaking?(): void;
   /**
    * The connection can be used. Called for sockets created by `connect`, and for accepted sockets with TLS: when the
    * handshake is done, and before any bytes. Nothing may be written earlier.

@@ -65,6 +65,7 @@ export class TlsConnection implements Socket {
     }
     raw.once('connect', () => {
       connection.#below = Connection.accepted(raw, tools);
+      connection.#events?.handshaking?.();
       context.connect(raw, host, connection.#handshakeEvents());
     });
     connectStream(raw, host, port, tools);
