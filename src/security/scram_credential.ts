@@ -55,14 +55,16 @@ export function newPassword(entropy: Entropy): string {
   return [...bytes].map((byte) => byte.toString(16).padStart(2, '0')).join('');
 }
 
-/** Salts a password for each mechanism, with a new salt. */
+/** Salts a password for each mechanism, with a new salt. The credentials in `before` keep their iterations. */
 export function saltAnew(
   { digests, entropy, kernels }: { digests: Digests; entropy: Entropy; kernels: Pick<Kernels, 'encodeText'> },
   password: string,
+  before: readonly { readonly mechanism: number; readonly iterations: number }[] = [],
 ): SaltedPassword[] {
-  return SCRAM_MECHANISMS.map((mechanism) =>
-    saltPassword(digests, mechanism, kernels.encodeText(password), newSalt(entropy), mechanism.iterationsMin),
-  );
+  return SCRAM_MECHANISMS.map((mechanism) => {
+    const iterations = before.find((old) => old.mechanism === mechanism.type)?.iterations ?? mechanism.iterationsMin;
+    return saltPassword(digests, mechanism, kernels.encodeText(password), newSalt(entropy), iterations);
+  });
 }
 
 /** Returns the credential for the metadata log. It suffices to verify a client, but not to log in as that client. */

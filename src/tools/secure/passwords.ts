@@ -4,6 +4,10 @@ import { addressText } from '../../config/address.ts';
 import { createDigests } from '../../platform/digests.ts';
 import { createEntropy } from '../../platform/entropy.ts';
 import {
+  describeUserScramCredentialsRequest,
+  describeUserScramCredentialsResponse,
+} from '../../protocol/schema/50_describe_user_scram_credentials.ts';
+import {
   alterUserScramCredentialsRequest,
   alterUserScramCredentialsResponse,
 } from '../../protocol/schema/51_alter_user_scram_credentials.ts';
@@ -72,8 +76,10 @@ export async function setPasswords(settings: ClientSettings, passwords: Password
 async function alterUsers(connection: Connection, passwords: Passwords): Promise<NoResponse | string | null> {
   const ports = { digests: createDigests(), entropy: createEntropy(), kernels: commandPorts().kernels };
   for (const [name, password] of passwords) {
+    const before = await connection.ask(DESCRIBE_USERS, () => ({ users: [{ name }] }));
+    if (before instanceof NoResponse) return before;
     // A request can change only one credential of a user.
-    for (const { mechanism, ...salted } of saltAnew(ports, password)) {
+    for (const { mechanism, ...salted } of saltAnew(ports, password, before.results[0]?.credentialInfos)) {
       const upsertions = [{ name, mechanism: mechanism.type, ...salted }];
       const response = await connection.ask(ALTER_USERS, () => ({ deletions: [], upsertions }));
       if (response instanceof NoResponse) return response;
@@ -84,4 +90,5 @@ async function alterUsers(connection: Connection, passwords: Passwords): Promise
   return null;
 }
 
+const DESCRIBE_USERS = { request: describeUserScramCredentialsRequest, response: describeUserScramCredentialsResponse };
 const ALTER_USERS = { request: alterUserScramCredentialsRequest, response: alterUserScramCredentialsResponse };
