@@ -90,11 +90,21 @@ export class DelegationTokens {
     return expiringAt(token, after(state.wallMs, atMost(periodMs, this.#config.renewalMsMax)));
   }
 
-  /** @param periodMs negative to remove the token at once */
-  expire(state: TokenState, hmac: Uint8Array, periodMs: bigint, principal: string): PlannedToken | DecisionRejection {
+  /**
+   * @param periodMs negative to remove the token at once
+   * @param isSuperUser lets the principal remove any token, because its owner may be gone or untrusted
+   */
+  expire(
+    state: TokenState,
+    hmac: Uint8Array,
+    periodMs: bigint,
+    principal: string,
+    isSuperUser: boolean,
+  ): PlannedToken | DecisionRejection {
     const token = this.#find(state, hmac);
     if ('errorCode' in token) return token;
-    if (!mayRenew(token, principal)) return rejection(ErrorCode.DELEGATION_TOKEN_OWNER_MISMATCH);
+    const isAllowed = mayRenew(token, principal) || (isSuperUser && periodMs < 0);
+    if (!isAllowed) return rejection(ErrorCode.DELEGATION_TOKEN_OWNER_MISMATCH);
     if (periodMs < 0) {
       return { records: [removal(token)], token: { ...token, expirationTimestamp: BigInt(state.wallMs) } };
     }

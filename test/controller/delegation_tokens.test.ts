@@ -40,7 +40,7 @@ function setUp({ lifetimeMsMax = 1000, renewalMsMax = 300, isEnabled = true, ima
     renew: (wallMs: number, periodMs: bigint, user = 'alice', id = 'a') =>
       outcome(tokens.renew({ image, wallMs }, hmacOf(id), periodMs, `User:${user}`)),
     expire: (wallMs: number, periodMs: bigint, user = 'alice') =>
-      outcome(tokens.expire({ image, wallMs }, hmacOf('a'), periodMs, `User:${user}`)),
+      outcome(tokens.expire({ image, wallMs }, hmacOf('a'), periodMs, `User:${user}`, user === 'admin')),
     sweep: (wallMs: number) => commit(image, { records: tokens.sweep({ image, wallMs }) }),
   };
 }
@@ -55,6 +55,15 @@ test('a token can be renewed for a period at a time, up to its maximum lifetime,
   );
   equal(create(0, { maxLifetimeMs: 20n }, 'b'), 20n);
   equal(renew(10, 0n, 'alice', 'b'), 20n);
+});
+
+test('a super user can end the token of anybody, but not prolong it', () => {
+  const { create, renew, expire } = setUp();
+  create(0);
+  deepEqual(
+    [expire(1, 900n, 'admin'), expire(2, -1n, 'admin'), renew(3, 0n)],
+    ['DELEGATION_TOKEN_OWNER_MISMATCH', 2n, 'DELEGATION_TOKEN_NOT_FOUND'],
+  );
 });
 
 test('only the owner and the renewers can renew or end a token', () => {

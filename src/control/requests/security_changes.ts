@@ -108,6 +108,8 @@ export class SecurityChanges {
 
   #tokenExecutors(link: ControllerLink): readonly Executor[] {
     const tokens = this.#tokens;
+    // Without an authorizer, everybody counts as a super user.
+    const hasAcls = this.#config.authorizer !== null;
     return [
       link.executor(Call.CreateDelegationToken, (body, answer, _fail, { rights }) =>
         this.#decideToken(
@@ -134,7 +136,8 @@ export class SecurityChanges {
       ),
       link.executor(Call.ExpireDelegationToken, ({ hmac, expiryTimePeriodMs }, answer, _fail, { rights }) =>
         this.#decideToken(
-          (state) => tokens.expire(state, hmac, expiryTimePeriodMs, rights.session.principal),
+          (state) =>
+            tokens.expire(state, hmac, expiryTimePeriodMs, rights.session.principal, hasAcls && rights.isSuperUser),
           ({ token }) => answer({ ...DONE, expiryTimestampMs: token.expirationTimestamp }),
           ({ errorCode }) => answer(rejectedRenewal(errorCode)),
         ),
