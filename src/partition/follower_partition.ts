@@ -68,6 +68,8 @@ export class FollowerPartition {
   #requestedLogStart = 0;
   /** Epoch of the leader whose response has led to the last truncation. */
   #cutEpoch = -1;
+  /** Where committed records were last cut off, as after an unclean election. Those before may differ from the leader's too. */
+  #divergedEnd = -1;
   /** True from an empty log on, until it has all committed records. */
   #isNewCopy = false;
   #resigned: (() => void) | null = null;
@@ -223,7 +225,8 @@ export class FollowerPartition {
    */
   #hasUncheckedEnd(leaderLogStart: number): boolean {
     const { logStartOffset, logEndOffset } = this.log;
-    if (leaderLogStart !== logEndOffset || Math.max(this.highWatermark, logStartOffset) >= logEndOffset) return false;
+    if (leaderLogStart !== logEndOffset || logStartOffset >= logEndOffset) return false;
+    if (this.highWatermark >= logEndOffset && this.#divergedEnd !== logEndOffset) return false;
     return this.lastFetchedEpoch < this.leaderEpoch;
   }
 
@@ -276,6 +279,7 @@ export class FollowerPartition {
       truncate((failure) => {
         if (failure !== null) return this.#refuse(failure);
         const { logStartOffset, logEndOffset } = this.log;
+        if (logEndOffset < this.highWatermark) this.#divergedEnd = logEndOffset;
         this.highWatermark = Math.max(logStartOffset, Math.min(this.highWatermark, logEndOffset));
         this.#publish();
         this.log.restoreRecoveryPoint();

@@ -141,6 +141,11 @@ test('records of an earlier leader that may be uncommitted open no transaction i
     const leaderEpoch = shard.follower.leaderEpoch - epochsBehind;
     const producer = { id: 7, epoch: 0, baseSequence: 0, isTransactional: true };
     shard.take([makeBatch({ baseOffset: 0, leaderEpoch, timestamps: [1000], producer })], { highWatermark });
+    if (highWatermark > 1) {
+      shard.take([batchAt(1, leaderEpoch)], { highWatermark });
+      shard.follower.truncateTo(1);
+      shard.settle();
+    }
     shard.take([], { highWatermark: 1, logStartOffset: 1 });
     shard.settle();
     shard.take([batchAt(1, shard.follower.leaderEpoch)], { highWatermark: 3, logStartOffset: 1 });
@@ -148,6 +153,7 @@ test('records of an earlier leader that may be uncommitted open no transaction i
     return shard.log.lastStableOffset(3) < 3;
   };
   assert.deepEqual([staysOpen(1, 0), staysOpen(1, 1), staysOpen(0, 0)], [false, true, true]);
+  assert.ok(!staysOpen(1, 3), 'after an unclean election, the high watermark proves nothing');
 });
 
 test('the follower ends when its last write has ended', () => {
