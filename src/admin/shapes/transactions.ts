@@ -3,8 +3,11 @@ import * as v from 'valibot';
 import { index } from './common.ts';
 import { topicPartitions } from './groups.ts';
 
-/** The input of `GET /transaction` and `POST /transaction/abort`. Both return a `Transaction`. */
+/** `GET /transaction`, which returns a `Transaction`. */
 export const transactionalId = v.object({ id: v.string() });
+
+/** `POST /transaction/abort`, which returns a `Transaction`. With `startedMs`, it spares a later one of the same id. */
+export const transactionAbort = v.object({ ...transactionalId.entries, startedMs: v.optional(v.number()) });
 
 /** An item of `GET /transactions`. */
 export const transaction = v.object({

@@ -63,9 +63,9 @@ const COLUMNS: Column<Transaction>[] = [
   { title: 'Coordinator', cell: ({ coordinator }) => <BrokerLink id={coordinator} /> },
   {
     title: '',
-    cell: ({ id, state }) =>
-      state === 'Ongoing' && (
-        <Opens look="danger" dialog={<Abort id={id} />}>
+    cell: (transaction) =>
+      transaction.state === 'Ongoing' && (
+        <Opens look="danger" dialog={<Abort {...transaction} />}>
           Abort
         </Opens>
       ),
@@ -88,14 +88,14 @@ const HANGING_COLUMNS: Column<HangingTransaction>[] = [
   },
 ];
 
-function Abort({ id }: { id: string }): VNode {
+function Abort({ id, startedMs }: Transaction): VNode {
   return (
     <Change
       title={`Abort the transaction of ${id}`}
       verb="Abort"
       isDestructive
       command={{ verb: 'transaction abort', operands: [id] }}
-      run={() => send('POST', '/transaction/abort', { id })}
+      run={() => send('POST', '/transaction/abort', { id, startedMs })}
       done={`Aborted the transaction of ${id}`}
     >
       <p>Its records will never be committed. Its producer is fenced, and has to start again.</p>

@@ -311,6 +311,7 @@ describe('groups and transactions', { timeout: 2 * hangLimitMs }, () => {
       match((await api.failure('PUT', '/group/offsets', { id, offsets })).message, /created again/);
       const confirmed = { before: 'end', topicId: deletion.topicId };
       match((await api.failure('POST', '/topics/growing/records-delete', confirmed)).message, /created again/);
+      match((await api.failure('DELETE', `/topics/growing?topicId=${deletion.topicId}`)).message, /created again/);
       const servers = [{ host: '127.0.0.1', port: broker.port }];
       using cluster = new ClusterClient(
         clusterOptionsOf({ servers, link: PLAIN_LINK, clientId: 'test', requestTimeoutMs: eventLimitMs }),
@@ -357,6 +358,8 @@ describe('groups and transactions', { timeout: 2 * hangLimitMs }, () => {
       .items[0]!;
     await api.ask('POST', '/transactions/hanging/abort', { topic, partition, startOffset });
     equal((await api.get<Page<HangingTransaction>>('/transactions/hanging')).total, 0);
+    const earlier = { id: 'web', startedMs: (await api.get<Transaction>('/transaction?id=web')).startedMs! - 1 };
+    match((await api.failure('POST', '/transaction/abort', earlier)).message, /ended meanwhile/);
     equal((await api.ask<Transaction>('POST', '/transaction/abort', { id: 'web' })).startedMs, null);
   });
 

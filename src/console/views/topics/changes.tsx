@@ -98,11 +98,11 @@ export function AddPartitions({ name, present }: { name: string; present: number
   );
 }
 
-export function DeleteTopic({ name }: { name: string }): VNode {
+export function DeleteTopic({ name, topicId }: { name: string; topicId: string }): VNode {
   const [{ typed }, bind] = useForm({ typed: '' });
   function run(): Promise<unknown> {
     if (typed.trim() !== name) throw new Error(`Type ${name} to delete this topic`);
-    return remove(topicPath(name));
+    return remove(topicPath(name), { topicId });
   }
   return (
     <Change

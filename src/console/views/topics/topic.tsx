@@ -30,7 +30,7 @@ export function Topic(): VNode {
           <Opens look="danger" dialog={<DeleteRecords name={name} />}>
             Delete records
           </Opens>
-          <Opens look="danger" dialog={<DeleteTopic name={name} />}>
+          <Opens look="danger" dialog={<DeleteTopic name={name} topicId={query.data.topicId} />}>
             Delete topic
           </Opens>
         </>

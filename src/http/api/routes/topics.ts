@@ -1,6 +1,7 @@
 import * as v from 'valibot';
 
 import { alterConfigs } from '../../../admin/configs.ts';
+import { checkSameTopic } from '../../../admin/partitions.ts';
 import { deleteRecords, planRecordDeletion } from '../../../admin/record_deletion.ts';
 import { changedConfigs, configChange } from '../../../admin/shapes/configs.ts';
 import {
@@ -39,12 +40,13 @@ export const topicRoutes: readonly ApiRoute[] = [
     method: 'DELETE',
     path: '/topics/:topic',
     summary: 'Delete a topic with all its records',
-    input: oneTopic,
+    input: v.object({ ...oneTopic.entries, topicId: v.optional(v.string()) }),
     output: oneTopic,
     async respond({ user: { cluster }, input }) {
       const [topic] = await ordinaryTopics(cluster, [input.topic]);
+      checkSameTopic(topic!, input.topicId);
       await deleteTopic(cluster, topic!);
-      return input;
+      return { topic: input.topic };
     },
   }),
   route({

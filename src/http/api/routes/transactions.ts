@@ -6,6 +6,7 @@ import { pageOf } from '../../../admin/shapes/common.ts';
 import {
   hangingTransaction,
   transaction,
+  transactionAbort,
   transactionalId,
   transactionStart,
 } from '../../../admin/shapes/transactions.ts';
@@ -43,9 +44,12 @@ export const transactionRoutes = (host: ApiHost): ApiRoute[] => [
     method: 'POST',
     path: '/transaction/abort',
     summary: 'Abort the open transaction of a transactional id, and fence its producer',
-    input: transactionalId,
+    input: transactionAbort,
     output: transaction,
-    respond: async ({ input, user }) => abortTransaction(user.cluster, await openTransaction(user.cluster, input.id)),
+    async respond({ input, user: { cluster } }) {
+      const open = await openTransaction(cluster, input.id);
+      return abortTransaction(cluster, { ...open, startedMs: input.startedMs ?? open.startedMs });
+    },
   }),
   route({
     method: 'GET',
