@@ -83,22 +83,37 @@ export function alterReassignments<Item extends TopicPartition>(
 }
 
 /**
- * Returns partitions to their former replicas, unless only new ones are in sync. A controller would delete those if the topic
- * allows unclean elections.
+ * Returns partitions to their former replicas, unless new ones may have records that those lack. A controller would delete
+ * these records if the topic allows unclean elections.
  */
 export async function cancelMoves(cluster: ClusterClient, moves: readonly OngoingMove[]): Promise<PartitionOutcomes> {
   const { topics } = await cluster.metadata([...new Set(moves.map(({ topic }) => topic))]);
   const inSync = new Map(topics.flatMap(partitionsOf).map((one) => [partitionName(one), one.isr]));
   // A dead broker counts as in sync until it is fenced.
   const silent = new Set((await replicaSizes(cluster, moves)).missing.map(({ nodeId }) => nodeId));
-  const { safe = [], unsafe = [] } = Object.groupBy(moves, (move) => {
-    const isr = inSync.get(partitionName(move)) ?? [];
-    const isNew = (id: number): boolean => move.adding.includes(id);
-    return isr.some(isNew) && isr.every((id) => isNew(id) || silent.has(id)) ? 'unsafe' : 'safe';
-  });
-  const why = 'only its new replicas are in sync, so cancelling would lose records; let a former one catch up first';
-  const refused = unsafe.map(({ topic, partition }) => ({ topic, partition, error: `${topic}-${partition}: ${why}` }));
+  const safe: OngoingMove[] = [];
+  const refused: PartitionOutcomes['partitions'] = [];
+  for (const move of moves) {
+    const danger = dangerOfCancelling(move, inSync.get(partitionName(move)), silent);
+    if (danger === null) safe.push(move);
+    else refused.push({ topic: move.topic, partition: move.partition, error: `${partitionName(move)}: ${danger}` });
+  }
   return { partitions: [...(await alterReassignments(cluster, safe, () => null)).partitions, ...refused] };
+}
+
+/** @param isr undefined if the metadata lacks the partition */
+function dangerOfCancelling(
+  { adding }: OngoingMove,
+  isr: readonly number[] | undefined,
+  silent: ReadonlySet<number>,
+): string | null {
+  if (isr === undefined) return null;
+  // The last replica leaves the ISR too (KIP-966), and Metadata does not tell which one that was.
+  if (isr.length === 0) return 'no replica is in sync, so cancelling could lose records; start its brokers first';
+  const isNew = (id: number): boolean => adding.includes(id);
+  return isr.some(isNew) && isr.every((id) => isNew(id) || silent.has(id))
+    ? 'only its new replicas are in sync, so cancelling would lose records; let a former one catch up first'
+    : null;
 }
 
 /** Rejects unless moves that have ended have reached their brokers. The metadata of a broker may need a moment for that. */

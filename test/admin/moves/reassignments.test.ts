@@ -17,9 +17,9 @@ test('a confirmed move is told from one that has ended or replaced it', async ()
   await rejects(stillOngoing(cluster, [{ ...move, adding: [1], removing: [2] }]), /another move of t-0/);
 });
 
-test('a move is not cancelled while only its new replicas are in sync', async () => {
+test('a move is not cancelled while only its new replicas are in sync, or none', async () => {
   const replicas = [2, 3, 1];
-  const partitions = [[1, 2], [2]].map((isrNodes, partitionIndex) => ({
+  const partitions = [[1, 2], [2], []].map((isrNodes, partitionIndex) => ({
     partitionIndex,
     isrNodes,
     replicaNodes: replicas,
@@ -34,8 +34,9 @@ test('a move is not cancelled while only its new replicas are in sync', async ()
       return { errorCode: 0, responses: [] };
     },
   };
-  const moves = [0, 1].map((partition) => ({ topic: 't', partition, replicas, adding: [2, 3], removing: [1] }));
+  const moves = [0, 1, 2].map((partition) => ({ topic: 't', partition, replicas, adding: [2, 3], removing: [1] }));
   const outcomes = await cancelMoves(cluster as unknown as ClusterClient, moves);
   deepEqual(sent, [{ partitionIndex: 0, replicas: null }]);
   match(outcomes.partitions[0]!.error!, /^t-1: only its new replicas/);
+  match(outcomes.partitions[1]!.error!, /^t-2: no replica is in sync/);
 });
