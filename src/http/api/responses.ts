@@ -4,7 +4,7 @@ import { durationText } from '../../base/figures.ts';
 import { visibleJson } from '../../base/visible_text.ts';
 import { messageOf } from '../../platform/thrown_values.ts';
 import type { Log } from '../../port/log.ts';
-import { errorName } from '../../protocol/errors.ts';
+import { ErrorCode, errorName } from '../../protocol/errors.ts';
 
 type Kind = ApiFailure['error']['kind'];
 
@@ -53,7 +53,8 @@ export function notServedHere(why: string, brokerHosts: readonly string[]): Http
 export function failureOf(error: unknown, path: string, log: Log): HttpError {
   if (error instanceof HttpError) return error;
   if (error instanceof AdminError) {
-    const failure = new HttpError(STATUSES[error.kind], error.message);
+    const kind = error.errorCode === ErrorCode.THROTTLING_QUOTA_EXCEEDED ? 'limited' : error.kind;
+    const failure = new HttpError(STATUSES[kind], error.message);
     if (error.errorCode !== null) failure.body.error.code = errorName(error.errorCode);
     return failure;
   }
