@@ -224,7 +224,7 @@ export class Producer implements Disposable {
       if (delivery.records === 0) delivery.firstOffset = answer!.baseOffset;
       delivery.lastOffset = answer!.baseOffset + batch.count - 1;
       delivery.records += batch.count;
-    } else if (TOO_LARGE.has(errorCode)) {
+    } else if (TOO_LARGE.has(errorCode) && !batch.isInDoubt) {
       this.#split(queue, errorCode);
     } else if (errorCode === ErrorCode.UNKNOWN_PRODUCER_ID && queue.sequence > 0 && !batch.isInDoubt) {
       // The broker has forgotten a producer that was idle for long.

@@ -69,6 +69,13 @@ test('a forgotten producer takes a new id, unless that could store a batch twice
   await rejects(sendOne(), /UNKNOWN_PRODUCER_ID/);
 });
 
+test('a batch that may have been stored is not split, because a broker would not recognize its halves', async () => {
+  const { producer, sendOne, sent } = await scripted('lost', { errorCode: ErrorCode.MESSAGE_TOO_LARGE });
+  producer.append(new OutgoingRecord());
+  await rejects(sendOne(), /MESSAGE_TOO_LARGE/);
+  deepEqual([sent.length, producer.recordsInDoubt], [2, 2]);
+});
+
 test('a throttle time delays the next request, but not the end', async () => {
   const { sendOne, nowMs } = await scripted({ throttleTimeMs: 9000 });
   await sendOne();
