@@ -101,13 +101,13 @@ export async function cancelMoves(cluster: ClusterClient, moves: readonly Ongoin
   return { partitions: [...(await alterReassignments(cluster, safe, () => null)).partitions, ...refused] };
 }
 
-/** @param isr undefined if the metadata lacks the partition */
+/** @param isr undefined if the user may not describe the topic, whose moves the controller lists nevertheless */
 function dangerOfCancelling(
   { adding }: OngoingMove,
   isr: readonly number[] | undefined,
   silent: ReadonlySet<number>,
 ): string | null {
-  if (isr === undefined) return null;
+  if (isr === undefined) return 'cannot tell whether cancelling loses records; that needs Describe on the topic';
   // The last replica leaves the ISR too (KIP-966), and Metadata does not tell which one that was.
   if (isr.length === 0) return 'no replica is in sync, so cancelling could lose records; start its brokers first';
   const isNew = (id: number): boolean => adding.includes(id);

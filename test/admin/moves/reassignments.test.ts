@@ -34,9 +34,10 @@ test('a move is not cancelled while only its new replicas are in sync, or none',
       return { errorCode: 0, responses: [] };
     },
   };
-  const moves = [0, 1, 2].map((partition) => ({ topic: 't', partition, replicas, adding: [2, 3], removing: [1] }));
+  const moves = [0, 1, 2, 3].map((partition) => ({ topic: 't', partition, replicas, adding: [2, 3], removing: [1] }));
   const outcomes = await cancelMoves(cluster as unknown as ClusterClient, moves);
   deepEqual(sent, [{ partitionIndex: 0, replicas: null }]);
   match(outcomes.partitions[0]!.error!, /^t-1: only its new replicas/);
   match(outcomes.partitions[1]!.error!, /^t-2: no replica is in sync/);
+  match(outcomes.partitions[2]!.error!, /^t-3: cannot tell/);
 });
