@@ -4,7 +4,7 @@ import { ClusterClient } from '../../src/admin/cluster_client.ts';
 import { checkHealth } from '../../src/admin/cluster_health.ts';
 import { ErrorCode } from '../../src/protocol/errors.ts';
 
-test('a quorum without a leader is called that, and a failed directory is named once', async () => {
+test('a quorum without a leader is called that, a failed directory is named once, and hidden topics are unchecked', async () => {
   // One response has the fields of all APIs that are asked.
   const ask = () =>
     Promise.resolve({
@@ -18,10 +18,14 @@ test('a quorum without a leader is called that, and a failed directory is named 
     ask,
     askAny: async () => ({ ...(await ask()), results: [] }),
     learn: () => {},
-    metadata: () => Promise.resolve({ topics: [] }),
+    metadata: (names: string[] | null) =>
+      Promise.resolve({ topics: names ? [{ errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED }] : [] }),
     versionsOf: () => Promise.resolve({ highest: () => 0 }),
   };
-  const { problems } = await checkHealth(Object.setPrototypeOf(methods, ClusterClient.prototype) as ClusterClient);
+  const { problems, unchecked } = await checkHealth(
+    Object.setPrototypeOf(methods, ClusterClient.prototype) as ClusterClient,
+  );
+  deepEqual(unchecked, ['all topics']);
   deepEqual(problems, [
     'the quorum of controllers has no leader; more than half of the voting controllers must run and reach each other',
     '/b of broker 1 has failed (KAFKA_STORAGE_ERROR)',

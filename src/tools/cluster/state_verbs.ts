@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { AdminError, orFailure } from '../../admin/admin_error.ts';
 import { describeCluster } from '../../admin/brokers.ts';
 import type { ClusterClient } from '../../admin/cluster_client.ts';
-import { checkHealth } from '../../admin/cluster_health.ts';
+import { checkHealth, HIDDEN_TOPICS } from '../../admin/cluster_health.ts';
 import { describeQuorum } from '../../admin/quorum.ts';
 import { listTopics } from '../../admin/topics.ts';
 import { visibleText } from '../../base/visible_text.ts';
@@ -69,7 +69,10 @@ async function healthReport(cluster: ClusterClient): Promise<Report> {
   return {
     text: facts.isHealthy ? 'The cluster is healthy.\n' : `The cluster is not healthy:\n${problems}`,
     facts,
-    warnings: facts.unchecked.map((what) => `checking ${what} needs the permission Describe on the cluster`),
+    warnings: facts.unchecked.map((what) => {
+      const resource = what === HIDDEN_TOPICS ? "the topic '*'" : 'the cluster';
+      return `checking ${what} needs the permission Describe on ${resource}`;
+    }),
     exitCode: facts.isHealthy ? 0 : 1,
   };
 }
