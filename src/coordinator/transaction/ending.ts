@@ -65,6 +65,10 @@ function endWithBump(current: Transaction, request: Ending, at: Circumstances): 
   const isRetry = isComplete && (missedId || producerEpoch + 1 === current.producerEpoch);
   // The response to a retry has the current epoch, and no producer may get that of the last markers.
   if (!isRetry || current.producerEpoch === MARKER_EPOCH) return answer(ErrorCode.PRODUCER_FENCED);
+  // An end in the old protocol raises no epoch, so the current one belongs to a successor. The fenced producer aborts after
+  // its first rejected batch, and must not get that epoch. At lower levels, a timeout or a load also leaves version 0.
+  const hasSuccessor = current.version < BUMPING_VERSION && at.level >= BUMPING_VERSION;
+  if (hasSuccessor && !isCommit) return answer(ErrorCode.PRODUCER_FENCED);
   return repeatOutcome(current, isCommit);
 }
 

@@ -22,7 +22,7 @@ for (const [version, phase, transactionStatus, expected] of TABLE) {
     const machine = new TransactionMachine();
     const responses = [5, 4].flatMap((producerEpoch) =>
       (['commit', 'abort'] as const).map((outcome) => {
-        machine.store({ producerEpoch: 5, transactionStatus });
+        machine.store({ producerEpoch: 5, transactionStatus, clientTransactionVersion: version === 5 ? 2 : 0 });
         machine.failOver();
         return shown(machine.end({ producerId: 7n, producerEpoch }, outcome, { version }));
       }),
@@ -44,6 +44,16 @@ test('unknown and fenced producers end nothing', () => {
   }
   assert.equal(machine.end({ ...producer, producerEpoch: 1 }, 'abort', { version: 1 }).error, 'INVALID_PRODUCER_EPOCH');
   assert.equal(machine.state(), 'Ongoing 100/0');
+});
+
+test('an abort does not give a fenced producer the epoch of a successor that uses the old protocol', () => {
+  const machine = new TransactionMachine();
+  const zombie = machine.init();
+  const successor = machine.begin(undefined, 3);
+  assert.equal(machine.end(successor, 'abort', { version: 4 }).error, 'NONE');
+  assert.equal(shown(machine.end(zombie, 'abort')), FENCED);
+  machine.failOver();
+  assert.equal(shown(machine.end(zombie, 'abort')), FENCED);
 });
 
 test('a commit in the last epoch gives a new id, which outlives the coordinator', () => {
