@@ -20,6 +20,7 @@ export class IdExpiry {
   readonly #budget: TransactionBudget;
   readonly #bulk: BulkWrites<TransactionRecord>;
   readonly #deadline: Deadline;
+  readonly #loadBeganMs: number;
   /** End of the load, or of the last search. Infinity while either is under way. */
   #searchedMs = Infinity;
 
@@ -32,6 +33,7 @@ export class IdExpiry {
     this.#host = host;
     this.#store = store;
     this.#budget = budget;
+    this.#loadBeganMs = host.clock.monotonicMs();
     this.#bulk = new BulkWrites(context.steps, context.records);
     this.#deadline = context.deadlines.create(() => {
       this.#searchedMs = Infinity;
@@ -59,8 +61,12 @@ export class IdExpiry {
   *#search(): BulkJob<TransactionRecord> {
     const { clock, config } = this.#host;
     const unusedSinceMs = clock.monotonicMs() - config.idExpirationMs;
+    // The load took the ages from the wall clock, which can be wrong just after a boot. So that clock must still agree,
+    // unless this coordinator has watched for the whole time itself.
+    const unusedSinceWallMs = this.#loadBeganMs <= unusedSinceMs ? Infinity : clock.wallMs() - config.idExpirationMs;
     for (const [id, transaction] of this.#store.entries()) {
-      const isExpired = this.#isIdle(id, transaction) && transaction.updated.monotonicMs <= unusedSinceMs;
+      const { monotonicMs, wallMs } = transaction.updated;
+      const isExpired = this.#isIdle(id, transaction) && monotonicMs <= unusedSinceMs && wallMs <= unusedSinceWallMs;
       yield isExpired ? [{ transactionalId: id, transaction: null }] : NO_RECORDS;
     }
     if (this.#budget.isCrowded) yield* this.#removeSuperseded();

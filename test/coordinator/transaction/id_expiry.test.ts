@@ -74,3 +74,21 @@ test('an id stays if the transaction of its successor may have been open at the 
   machine.pass(120 * MINUTE_MS);
   assert.deepEqual([isKnown(machine, 'job-0-1'), isKnown(machine, 'job-0-2')], [false, true]);
 });
+
+for (const [clock, errorMs, keptMinutes] of [
+  ['is corrected', 0, 40],
+  ['then falls behind', -1e9, 60],
+] as const) {
+  test(`an id outlives a load with a clock that is ahead and ${clock}, but still expires`, () => {
+    const machine = new TransactionMachine({ idExpirationMs: 60 * MINUTE_MS, expirationCheckIntervalMs: MINUTE_MS });
+    machine.store({}, 'idle');
+    machine.pass(20 * MINUTE_MS);
+    machine.wallOffsetMs += 1e9;
+    machine.failOver();
+    machine.wallOffsetMs += errorMs - 1e9;
+    machine.pass((keptMinutes - 2) * MINUTE_MS);
+    assert.ok(isKnown(machine, 'idle'));
+    machine.pass(4 * MINUTE_MS);
+    assert.ok(!isKnown(machine, 'idle'));
+  });
+}
