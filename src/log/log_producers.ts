@@ -13,6 +13,7 @@ import {
   NO_SEQUENCE,
   PRODUCER_ID_AT,
   producerEpochOf,
+  RECORDS_AT,
 } from '../protocol/record_batch.ts';
 import { batchIsLegacy } from './batch_header.ts';
 import { AppendedBatch } from './producer_entry.ts';
@@ -37,6 +38,8 @@ import { TransactionMarker } from './transaction_marker.ts';
 const noneStaged = new StagedBatches();
 /** The largest sequence number. The next one is 0. */
 const SEQUENCE_MAX = 0x7fff_ffff;
+/** Number of unknown producers whose retries a log awaits. */
+const AWAITED_MAX = 256;
 
 /** A producer after all its batches, written or staged. Both epochs are -1 if the log has none. */
 interface LatestProducer {
@@ -77,6 +80,11 @@ export class LogProducers {
   #latestSnapshotOffset: number;
   /** The end of the log at the last call of `expire`. */
   #checkedEndOffset = -1;
+  /**
+   * For unknown producers, the lowest sequence number that was rejected for a passing reason. If a later batch overtook
+   * that one, its retry could never be written. Dropped whenever producers are forgotten, because it may be outdated.
+   */
+  #awaited: Map<ProducerId, number> | null = null;
 
   constructor(disk: Disk, kernels: Kernels, directory: string, opened: OpenedProducers) {
     this.#disk = disk;
@@ -94,7 +102,7 @@ export class LogProducers {
    * - `DUPLICATE_SEQUENCE_NUMBER`: the batch is one of the producer's last five. `original` then has the appended one.
    * - `INVALID_PRODUCER_EPOCH`: the same producer has already written here with a newer epoch.
    * - `OUT_OF_ORDER_SEQUENCE_NUMBER`: the batch does not follow the last one, or does not begin a new epoch with 0. A
-   *   producer that is unknown (new or expired) may begin with any number.
+   *   producer that is unknown (new or expired) may begin with any number, but unlike in Kafka not behind an awaited retry.
    * - `INVALID_TXN_STATE`: the batch is not transactional while a transaction is open. Or it belongs to a transaction
    *   that is not known to be open here, and nobody has verified it (KIP-890).
    */
@@ -103,7 +111,11 @@ export class LogProducers {
     if (producerId === -1) return ErrorCode.NONE;
     const entry = this.state.get(producerId);
     const isInTransaction = isTransactional(view, batch);
-    if (entry === undefined) return isInTransaction && !isVerified ? ErrorCode.INVALID_TXN_STATE : ErrorCode.NONE;
+    if (entry === undefined) {
+      if (isInTransaction) return isVerified ? ErrorCode.NONE : ErrorCode.INVALID_TXN_STATE;
+      const overtakes = baseSequenceOf(view, batch) > (this.#awaited?.get(producerId) ?? SEQUENCE_MAX);
+      return overtakes ? ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER : ErrorCode.NONE;
+    }
     const epoch = producerEpochOf(view, batch);
     const baseSequence = baseSequenceOf(view, batch);
     if (this.#isDuplicate(entry, epoch, baseSequence, lastSequenceOf(view, batch))) {
@@ -121,6 +133,19 @@ export class LogProducers {
       if (baseSequence !== expected) return ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER;
     }
     return isOpen && !isInTransaction ? ErrorCode.INVALID_TXN_STATE : ErrorCode.NONE;
+  }
+
+  /** Takes note that a client will send the batch in `[start, end)` again. Nobody has validated these bytes. */
+  awaitRetry(view: DataView, start: number, end: number): void {
+    if (end - start < RECORDS_AT || batchIsLegacy(view, start)) return;
+    this.#awaitSequence(producerIdAt(view, start + PRODUCER_ID_AT), baseSequenceOf(view, start));
+  }
+
+  #awaitSequence(producerId: ProducerId, sequence: number): void {
+    if (producerId === -1 || sequence < 0 || this.state.get(producerId) !== undefined) return;
+    const awaited = (this.#awaited ??= new Map<ProducerId, number>());
+    awaited.set(producerId, Math.min(sequence, awaited.get(producerId) ?? sequence));
+    if (awaited.size > AWAITED_MAX) awaited.delete(awaited.keys().next().value!);
   }
 
   /** Returns whether the batch is the first of its producer here, but begins behind `firstSequence`. */
@@ -183,8 +208,9 @@ export class LogProducers {
 
   /** Forgets all staged batches. They will not be written. */
   dropStaged(): void {
-    this.#staged.clear((entry) => {
+    this.#staged.clear((entry, baseSequence) => {
       if (entry.epoch === NO_PRODUCER_EPOCH && entry.batches === 0) this.state.remove(entry);
+      this.#awaitSequence(entry.producerId, baseSequence);
     });
   }
 
@@ -243,6 +269,7 @@ export class LogProducers {
       const isIdle = entry.lastOffset < this.#checkedEndOffset && !entry.isInTransaction && !this.#isWriting(entry);
       if (isIdle && nowMs - entry.lastTimestampMs >= expirationMs) this.state.remove(entry);
     }
+    this.#awaited = null;
     this.#checkedEndOffset = this.state.endOffset;
   }
 
@@ -256,6 +283,7 @@ export class LogProducers {
 
   /** Forgets the half of the producers whose last records come first in the log, as `expire` does. Returns how many. */
   forgetOlderHalf(): number {
+    this.#awaited = null;
     return this.state.forgetOlderHalf((entry) => this.#isWriting(entry));
   }
 

@@ -115,11 +115,12 @@ export class StagedBatches {
     }
   }
 
-  /** Removes all batches, because they will not be written. Calls `visit` with the producer of each. */
-  clear(visit: (entry: ProducerEntry) => void): void {
+  /** Removes all batches, because they will not be written. Calls `visit` for each. */
+  clear(visit: (entry: ProducerEntry, baseSequence: number) => void): void {
     while (this.#head < this.#end) {
+      const baseSequence = this.#read(this.#head, BASE_SEQUENCE);
       const place = this.#place(this.#head++);
-      visit(this.#entries[place]!);
+      visit(this.#entries[place]!, baseSequence);
       this.#entries[place] = null;
     }
   }

@@ -247,6 +247,7 @@ export class LeaderPartition implements IsrProposer {
   ): number {
     const { logStartOffset, config } = this.log;
     const rejection = this.#rejection(acks);
+    if (rejection === ErrorCode.NOT_ENOUGH_REPLICAS) this.log.producers.awaitRetry(memory.view, start, end);
     if (rejection !== ErrorCode.NONE) return rejected(sink, ref, at, rejection, logStartOffset, -1);
     const { validation } = this.#tools;
     const flaw = validation.check(memory, start, end, this.#config, config.segmentBytes, wallMs);

@@ -255,3 +255,35 @@ test('I18: a dead broker costs its idle partitions nothing, and its replicas joi
     [1, 2, 3],
   );
 });
+
+/** Sends one record of an idempotent producer. Returns the error code. */
+function send(shard: LeaderMachine, baseSequence: number, id = 7): number | undefined {
+  const { ref } = shard.append(-1, { producer: { id, epoch: 0, baseSequence } });
+  shard.leader.commit();
+  fetch(shard, 2, shard.log.logEndOffset);
+  return shard.answerOf(ref)?.errorCode;
+}
+
+for (const first of [0, 40]) {
+  for (const error of ['NOT_ENOUGH_REPLICAS', 'KAFKA_STORAGE_ERROR'] as const) {
+    test(`sequence ${first} of an unknown producer is not overtaken after ${error}`, () => {
+      const shard = leaderOfThree([1, 2], { minInSyncReplicas: 2 });
+      const { faults } = shard.machine.storage;
+      if (error === 'NOT_ENOUGH_REPLICAS') shard.assign([1, 2, 3], [1], 4);
+      else faults.arm({ operations: ['write'], after: 0, effect: { kind: 'error', code: 'ENOSPC' } });
+      assert.equal(send(shard, first), ErrorCode[error]);
+      shard.assign([1, 2, 3], [1, 2], 4);
+      const outcomes = [1, 0, 1].map((delta) => send(shard, first + delta));
+      assert.deepEqual(outcomes, [ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, ErrorCode.NONE, ErrorCode.NONE]);
+      for (let check = 0; check < 2; check++) shard.log.producers.expire(Infinity, 1);
+      assert.equal(send(shard, first + 2), ErrorCode.NONE, 'it can go on after it has expired');
+    });
+  }
+}
+
+test('a log awaits the lowest rejected sequence, of the last 256 unknown producers', () => {
+  const shard = leaderOfThree([1], { minInSyncReplicas: 2 });
+  for (let id = 0; id <= 256; id++) for (const sequence of [0, 1]) send(shard, sequence, id);
+  shard.assign([1, 2, 3], [1, 2], 4);
+  assert.deepEqual([send(shard, 1, 0), send(shard, 1, 1)], [ErrorCode.NONE, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER]);
+});

@@ -55,6 +55,7 @@ export class LeaderAppends {
       return sink.appended(ref, at, ErrorCode.NOT_LEADER_OR_FOLLOWER, -1, -1, -1, -1);
     }
     if (partition.hasNoSpace) {
+      partition.leader.log.producers.awaitRetry(memory.view, start, end);
       this.#count(partition, -1, 0);
       return sink.appended(ref, at, ErrorCode.KAFKA_STORAGE_ERROR, -1, -1, -1, -1);
     }

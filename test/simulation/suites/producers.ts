@@ -122,6 +122,8 @@ class Life extends ProcessLife {
   readonly #options: LifeOptions;
   #log: PartitionLog | null = null;
   #highWatermark = 0;
+  /** For producers without a batch in the log, the lowest sequence number whose write has failed. */
+  readonly #awaited = new Map<number, number>();
 
   constructor(lives: Lives, partition: Partition, options: LifeOptions) {
     super(lives, options.ending, options.actions, [1, 'the log']);
@@ -292,7 +294,13 @@ class Life extends ProcessLife {
     else attempt.isTransactional = model.openTransactions().some(({ producerId }) => producerId === client.id);
     const isVerified = random.chance(0.5);
     const { epoch, baseSequence, records, isTransactional } = attempt;
-    const expected = model.judge(client.id, epoch, baseSequence, records, isTransactional, isVerified);
+    const overtakes =
+      !isTransactional &&
+      baseSequence > (this.#awaited.get(client.id) ?? Infinity) &&
+      !model.producers().has(client.id);
+    const expected: Verdict = overtakes
+      ? { answer: 'sequence' }
+      : model.judge(client.id, epoch, baseSequence, records, isTransactional, isVerified);
     const baseOffset = log.stagedEndOffset;
     const bytes = this.#batch(baseOffset, records, { id: client.id, epoch, baseSequence, isTransactional });
     const { memory, start, end } = inArena([bytes]);
@@ -344,7 +352,7 @@ class Life extends ProcessLife {
     log.commit((failure) => {
       if (failure !== null) {
         this.count('failed');
-        this.#partition.model.truncate(log.logEndOffset);
+        this.#dropFrom(log.logEndOffset);
         for (const client of this.#partition.clients) this.#rewind(client);
       }
       if (log.failure !== null) return;
@@ -354,6 +362,16 @@ class Life extends ProcessLife {
       log.producers.highWatermarkMoved(this.#highWatermark);
       this.#compare('after a commit');
     });
+  }
+
+  #dropFrom(offset: number): void {
+    const { model } = this.#partition;
+    const dropped = model.written.filter(({ baseOffset, baseSequence }) => baseOffset >= offset && baseSequence >= 0);
+    model.truncate(offset);
+    const known = model.producers();
+    for (const { producerId: id, baseSequence } of dropped) {
+      if (!known.has(id)) this.#awaited.set(id, Math.min(baseSequence, this.#awaited.get(id) ?? Infinity));
+    }
   }
 
   /** Sets the client back to its last batch in the log, so that it sends the removed ones again. */
@@ -373,9 +391,11 @@ class Life extends ProcessLife {
     const cut = this.#partition.model.written.at(-this.random.between(1, 12));
     const offset = cut?.baseOffset ?? 0;
     this.#partition.recoveryPoint = Math.min(this.#partition.recoveryPoint, offset);
+    const { producers } = log;
     log.truncateTo(offset, (failure) => {
       if (failure !== null) return;
       this.count('truncated');
+      if (log.producers !== producers) this.#awaited.clear();
       this.#partition.leaderEpoch++;
       this.#partition.model.truncate(log.logEndOffset);
       // Count all remaining batches as replicated.
