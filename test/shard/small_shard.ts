@@ -109,6 +109,7 @@ export class SmallShard implements ChannelHandler {
   readonly ownLog = { leaderEpochs: new LeaderEpochs(), logEndOffset: 0 };
   closed = 0;
   /** Number of times that a turn was requested. */
+  hasRoom = false;
   wakes = 0;
   /** Number of times that a turn was requested between two sockets. */
   crowds = 0;
@@ -184,6 +185,7 @@ export class SmallShard implements ChannelHandler {
         this.requests.abandon(connection);
       },
       listenerName: () => 'PLAINTEXT',
+      hasRoom: () => this.hasRoom,
       certificates: { logIn: () => true, failed: () => {} },
       saslListeners: overrides.saslListeners ?? [],
     });

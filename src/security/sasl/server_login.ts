@@ -255,7 +255,7 @@ function failure(user: string | null, message: string): LoginFailure {
 /** The response to a token for which no exchange waits. */
 export const NO_EXCHANGE = rejected(ErrorCode.ILLEGAL_SASL_STATE, 'No SASL exchange is under way on this connection');
 
-/** The time that a new connection has for its login. */
+/** The time that a new connection has for its login, if the node has no room for slow ones. */
 export const LOGIN_MS_MAX = 10_000;
 
 /** ApiVersions and SaslHandshake contain only a few names. */

@@ -53,6 +53,8 @@ export class ConnectionGate {
   /** Connections whose descriptor has at least this number are refused. */
   readonly #descriptorsForAll: number;
   readonly #caps = { total: 0, listener: 0, address: 0 };
+  /** The kernel hands out the lowest free descriptor, so at least this many were in use at the last accept. */
+  #lastDescriptor = 0;
   #isClosed = false;
   #lastRefusalLogMs = -Infinity;
   #refusalsUnlogged = 0;
@@ -115,6 +117,19 @@ export class ConnectionGate {
     return this.#options.config.listeners[listener]!.name;
   }
 
+  /** Whether at most half of each limit is used that a connection from this address counts against. */
+  hasRoom(listener: number, address: string): boolean {
+    const { limits } = this.#options;
+    // Not `#capsOf`, because an exempt connection still counts against the limits of others.
+    const { network, listeners } = this.#config;
+    return (
+      2 * this.#lastDescriptor <= this.#descriptorsForAll &&
+      2 * limits.total <= network.connectionsMax &&
+      2 * limits.ofListener(listener) <= listeners[listener]!.connectionsMax &&
+      2 * limits.ofAddress(this.#hash(address)) <= (this.#addressCaps.of(address) ?? network.connectionsPerAddressMax)
+    );
+  }
+
   left(claim: ConnectionClaim): void {
     this.#options.limits.release(claim);
   }
@@ -129,6 +144,7 @@ export class ConnectionGate {
   }
 
   #accepted(listener: number, socket: Socket): void {
+    this.#lastDescriptor = socket.descriptor;
     if (socket.descriptor >= this.#descriptorsForAll) return this.#refuse(listener, socket, 'descriptors');
     // First, so that an address that exceeds its own quota does not use up the rate of all others.
     const holdMs = this.#options.addressQuotas.admit(listener, socket, this.#options.clock.monotonicMs());

@@ -28,6 +28,8 @@ export interface ConnectionsHost {
   /** Releases the claim of a closed connection and abandons its requests. */
   abandoned(connection: Connection): void;
   listenerName(listener: number): string;
+  /** See `ConnectionGate.hasRoom`. */
+  readonly hasRoom: (connection: Connection) => boolean;
   readonly certificates: Pick<CertificateLogins, 'logIn' | 'failed'>;
   /** By listener. Null for those without SASL. */
   readonly saslListeners: readonly (SaslListener | null)[];
@@ -360,7 +362,7 @@ export class Connections {
     if (nowMs - this.#lastIdleScanMs >= IDLE_SCAN_MS) {
       this.#lastIdleScanMs = nowMs;
       this.#closeStalled(nowMs);
-      this.#logins.closeLate(nowMs);
+      this.#logins.closeLate(nowMs, this.#host.hasRoom);
       this.#buffers.shrink();
     }
   }

@@ -5,7 +5,7 @@ import type { Connection } from './connection.ts';
 
 /**
  * Gives each connection of a SASL listener its login, and limits the strangers: the connections that have not logged in
- * yet. A stranger has ten seconds. All strangers share one pool, in which each counts with the bytes that wait for the
+ * yet. Their time is limited. All strangers share one pool, in which each counts with the bytes that wait for the
  * shard, but at least with a minimum. When the pool is overdrawn, the oldest stranger above that minimum is closed, or
  * else the oldest of all. So a flood takes no memory from clients that have logged in, and a quick, small login gets
  * through it.
@@ -73,11 +73,18 @@ export class Logins {
     this.#forget(connection);
   }
 
-  /** Closes the strangers whose time is over. */
-  closeLate(nowMs: number): void {
+  /**
+   * Closes the strangers whose time is over. Java's consumer continues its login only while the program polls, so a few
+   * may take longer as long as the node has room. These are the oldest, so that a crowd of such clients gets in by turns.
+   */
+  closeLate(nowMs: number, hasRoom: (connection: Connection) => boolean): void {
+    let kept = 0;
     for (const [connection, { sinceMs }] of this.#strangers) {
       if (nowMs - sinceMs < LOGIN_MS_MAX) return;
-      this.#close(connection, `it has not logged in within ${LOGIN_MS_MAX / 1000} seconds`);
+      const mayBeSlow = kept < SLOW_MAX && connection.isOpen && !this.#large.has(connection) && hasRoom(connection);
+      const limitMs = mayBeSlow ? SLOW_LOGIN_MS_MAX : LOGIN_MS_MAX;
+      if (nowMs - sinceMs < limitMs) kept++;
+      else this.#close(connection, `it has not logged in within ${limitMs / 1000} seconds`);
     }
   }
 
@@ -112,3 +119,5 @@ interface Stranger {
 
 /** Enough for the state of a login and a usual token. */
 const STRANGER_BYTES_MIN = 4096;
+const SLOW_MAX = 64;
+const SLOW_LOGIN_MS_MAX = 600_000;

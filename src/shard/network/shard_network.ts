@@ -80,6 +80,7 @@ export function buildNetwork(options: NetworkOptions, host: NetworkHost): ShardN
       wake();
     },
     listenerName: (listener) => config.listeners[listener]!.name,
+    hasRoom: ({ listener, remoteAddress }) => gate.hasRoom(listener, remoteAddress),
     saslListeners: saslListenersOf(options, audit, issuers),
     certificates: new CertificateLogins(config.listeners, audit),
   });

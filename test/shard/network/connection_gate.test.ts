@@ -10,7 +10,7 @@ import { simKernels } from '../../simulation/ports/sim_kernels.ts';
 import { FakeSocket } from '../fake_socket.ts';
 
 /** A gate in a process with this limit for file descriptors. */
-function gate(descriptorsMax: number) {
+function gate(descriptorsMax: number, properties = '') {
   let accepted: ListenerEvents['accepted'] = () => {};
   const said: string[] = [];
   const network: Network = {
@@ -30,8 +30,8 @@ function gate(descriptorsMax: number) {
   const entered: Socket[] = [];
   let nowMs = 0;
   const say = (message: string, fields?: object): void => void said.push(`${message} ${JSON.stringify(fields)}`);
-  new ConnectionGate({
-    config: resolveNode(''),
+  const opened = new ConnectionGate({
+    config: resolveNode(properties),
     network,
     clock: { monotonicMs: () => (nowMs += 400), wallMs: () => 0, schedule: () => assert.fail(), defer: () => {} },
     kernels: simKernels,
@@ -41,14 +41,23 @@ function gate(descriptorsMax: number) {
     addressQuotas: { admit: () => 0 },
     counters: new CounterBlock(new SharedArrayBuffer(counterBlockBytes), 0),
     enter: (_listener, socket) => entered.push(socket),
-  }).listen(0, 0, false, () => {});
+  });
+  opened.listen(0, 0, false, () => {});
   const come = (descriptor: number): FakeSocket => {
     const socket = Object.assign(new FakeSocket(), { descriptor });
     accepted(socket);
     return socket;
   };
-  return { come, entered, said };
+  return { opened, come, entered, said };
 }
+
+test('there is room for slow logins until half of any limit is used', () => {
+  const keys = ['max.connections', 'max.connections.per.ip', 'listener.name.plaintext.max.connections'];
+  for (const { opened, come } of [gate(128), ...keys.map((key) => gate(65_536, `${key}=112`))]) {
+    const answers = Array.from({ length: 60 }, (_, index) => opened.hasRoom(0, come(index + 1).remoteAddress));
+    assert.equal(answers.indexOf(false), 56);
+  }
+});
 
 test('the last file descriptors are not used for connections, and the log names the limit', () => {
   const { come, entered, said } = gate(256);

@@ -190,7 +190,25 @@ test('a stranger is not read while it has two requests waiting', () => {
   assert.equal(socket.isReading, false);
 });
 
-test('a stranger has ten seconds, however active it is', () => {
+test('while the node has room, the 64 oldest small strangers have ten minutes', () => {
+  const shard = new SecureShard();
+  shard.hasRoom = true;
+  const slow = Array.from({ length: 66 }, () => shard.connect());
+  shard.pass(9999);
+  shard.send(slow[0]!, bare('x'.repeat(40_000), 60_000));
+  shard.pass(1001);
+  assert.deepEqual(
+    [...slow.keys()].filter((index) => slow[index]!.isDestroyed),
+    [0, 65],
+  );
+  shard.pass(588_000);
+  assert.deepEqual(idsOf(shard.send(slow[1]!, handshake(), authenticate(ALICE), METADATA)), [2, 3, 4]);
+  shard.send(slow[2]!, VERSIONS);
+  shard.pass(1000);
+  assert.deepEqual([slow[1]!.isDestroyed, slow[2]!.isDestroyed], [false, true]);
+});
+
+test('without room, a stranger has ten seconds, however active it is', () => {
   const shard = new SecureShard();
   const [stranger, plain] = [shard.connect(), shard.connect(1)];
   for (let second = 0; second < 10; second++) {
