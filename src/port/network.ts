@@ -70,6 +70,8 @@ export interface Listener {
 }
 
 export interface ListenerEvents {
+  /** Whether a TLS handshake from this address may take more than ten seconds. Asked again every second. */
+  hasRoom?(address: string): boolean;
   listening(port: number): void;
   /**
    * A connection was accepted. Call `Socket.start` to read from it, or `destroy` to refuse it without sending anything.

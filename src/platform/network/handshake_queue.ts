@@ -12,6 +12,7 @@ export class HandshakeQueue {
   readonly #waiting = new Map<net.Socket, () => void>();
   /** In the order of their arrival, each with the function that ends it. */
   readonly #unfinished = new Map<net.Socket, (reason: string) => void>();
+  readonly #slow = new Set<net.Socket>();
   readonly #foreign: ForeignFunctions | null;
   #begunInRound = 0;
 
@@ -40,10 +41,17 @@ export class HandshakeQueue {
     });
   }
 
+  /** Gives a handshake one of the few places for slow ones. Returns whether it has one. */
+  keepSlow(raw: net.Socket): boolean {
+    if (this.#slow.size < SLOW_MAX && this.#unfinished.has(raw)) this.#slow.add(raw);
+    return this.#slow.has(raw);
+  }
+
   /** Forgets a socket whose handshake is over. */
   remove(raw: net.Socket): void {
     this.#waiting.delete(raw);
     this.#unfinished.delete(raw);
+    this.#slow.delete(raw);
   }
 
   #beginSome(): void {
@@ -62,5 +70,6 @@ export class HandshakeQueue {
 }
 
 const HANDSHAKES_A_ROUND = 2;
+const SLOW_MAX = 64;
 /** A thread gets through this many in a few seconds, so a crowd of real clients loses little. */
 const UNFINISHED_MAX = 2048;

@@ -108,8 +108,7 @@ class TcpListener implements Listener {
       else events.accepted(TlsConnection.accepted(outer, this.#acceptor, tools));
     });
     this.#server.on('error', (error: NodeJS.ErrnoException) => this.#failed(error));
-    const expires = (expiresMs: number): void => events.expires?.(expiresMs);
-    const acceptor = address.tls ? TlsAcceptor.open(contexts.of(address.tls), handshakes, expires) : null;
+    const acceptor = address.tls ? TlsAcceptor.open(contexts.of(address.tls), handshakes, events) : null;
     if (typeof acceptor === 'string') {
       setImmediate(() => this.#failed(Object.assign(new Error(acceptor), { code: TLS_FAILED })));
       return;

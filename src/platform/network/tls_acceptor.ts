@@ -1,3 +1,4 @@
+import type { ListenerEvents } from '../../port/network.ts';
 import type { TlsContext } from '../tls/context.ts';
 import type { ReloadingContext } from '../tls/reloading.ts';
 import type { HandshakeQueue } from './handshake_queue.ts';
@@ -5,23 +6,23 @@ import type { HandshakeQueue } from './handshake_queue.ts';
 /** Gives the connections of one listener what they need for their handshakes. */
 export class TlsAcceptor {
   readonly queue: HandshakeQueue;
+  readonly events: AcceptorEvents;
   #wanted: ReloadingContext;
   #context: TlsContext;
-  readonly #expires: Expires;
   readonly #timer: NodeJS.Timeout;
 
   /** Returns why the settings cannot be used, if so. */
-  static open(wanted: ReloadingContext, queue: HandshakeQueue, expires: Expires): TlsAcceptor | string {
+  static open(wanted: ReloadingContext, queue: HandshakeQueue, events: AcceptorEvents): TlsAcceptor | string {
     const context = wanted.current();
-    return typeof context === 'string' ? context : new TlsAcceptor(wanted, context, queue, expires);
+    return typeof context === 'string' ? context : new TlsAcceptor(wanted, context, queue, events);
   }
 
-  private constructor(wanted: ReloadingContext, context: TlsContext, queue: HandshakeQueue, expires: Expires) {
+  private constructor(wanted: ReloadingContext, context: TlsContext, queue: HandshakeQueue, events: AcceptorEvents) {
     this.queue = queue;
     this.#wanted = wanted;
     this.#context = context;
-    this.#expires = expires;
-    expires(context.expiresMs);
+    this.events = events;
+    events.expires?.(context.expiresMs);
     // The log tells of bad files and of expiry even if no client connects.
     this.#timer = setInterval(() => this.context(), CHECK_INTERVAL_MS).unref();
   }
@@ -37,7 +38,7 @@ export class TlsAcceptor {
     this.#wanted = wanted;
     const context = wanted.current();
     if (typeof context === 'string') return context;
-    if (context !== this.#context) this.#expires(context.expiresMs);
+    if (context !== this.#context) this.events.expires?.(context.expiresMs);
     this.#context = context;
     return null;
   }
@@ -47,7 +48,6 @@ export class TlsAcceptor {
   }
 }
 
-/** See `ListenerEvents.expires`. */
-type Expires = (expiresMs: number) => void;
+type AcceptorEvents = Pick<ListenerEvents, 'expires' | 'hasRoom'>;
 
 const CHECK_INTERVAL_MS = 10_000;

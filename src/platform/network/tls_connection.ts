@@ -103,7 +103,7 @@ export class TlsConnection implements Socket {
       return;
     }
     this.#listen(events);
-    this.#deadline = setTimeout(() => this.#fail('the handshake has taken more than ten seconds'), HANDSHAKE_MS_MAX);
+    this.#deadline = setTimeout(() => this.#checkSlow(acceptor, HANDSHAKE_MS_MAX), HANDSHAKE_MS_MAX);
     // A client that leaves without a word, as a health check does, is no failure.
     raw.once('end', () => this.#stream ?? raw.destroy());
     acceptor.queue.add(
@@ -167,6 +167,15 @@ export class TlsConnection implements Socket {
     this.#raw.once('close', () => setImmediate(() => this.#closed()));
   }
 
+  /** Ends a late handshake unless the node has room. Java's consumer continues one only while the program polls. */
+  #checkSlow(acceptor: TlsAcceptor, waitedMs: number): void {
+    if (waitedMs >= SLOW_HANDSHAKE_MS_MAX) return this.#fail('the handshake has taken more than two minutes');
+    if (acceptor.events.hasRoom?.(this.remoteAddress) !== true || !acceptor.queue.keepSlow(this.#raw)) {
+      return this.#fail('the handshake has taken more than ten seconds');
+    }
+    this.#deadline = setTimeout(() => this.#checkSlow(acceptor, waitedMs + SLOW_CHECK_MS), SLOW_CHECK_MS);
+  }
+
   #handshakeEvents(): HandshakeEvents {
     return { secured: (stream, subject) => this.#secured(stream, subject), failed: (reason) => this.#fail(reason) };
   }
@@ -216,3 +225,6 @@ export class TlsConnection implements Socket {
 }
 
 const HANDSHAKE_MS_MAX = 10_000;
+/** Node's TLS server waits no longer either. */
+const SLOW_HANDSHAKE_MS_MAX = 120_000;
+const SLOW_CHECK_MS = 1000;

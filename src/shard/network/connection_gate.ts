@@ -108,6 +108,7 @@ export class ConnectionGate {
           }
         },
         expires: (expiresMs) => this.#options.expires?.(listener, expiresMs),
+        hasRoom: (address) => this.hasRoom(listener, address),
         closed: () => {},
       },
     );

@@ -270,6 +270,19 @@ test('a handshake has ten seconds', async (t) => {
   assert.deepEqual(done.server.events.seen, ['connected']);
 });
 
+test('while the node has room, 64 handshakes have two minutes', async (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const network = createNetwork(fastOptions);
+  const plainListen = network.listen.bind(network);
+  network.listen = (address, events) => plainListen(address, { ...events, hasRoom: () => true });
+  const { connect } = await serve(t, ofServer, network);
+  const silent: End[] = [];
+  while (silent.length < 65) silent.push((await connect(null)).server);
+  for (let second = 0; second < 120; second++) t.mock.timers.tick(1000);
+  assert.match((await silent[63]!.outcome())!, /two minutes/);
+  assert.match((await silent[64]!.outcome())!, /ten seconds/);
+});
+
 test('two handshakes begin in a round, and only when their first record is complete', async () => {
   const queue = new HandshakeQueue(null);
   const begun: number[] = [];
