@@ -47,11 +47,21 @@ function readKeys(text: string): KeySet | OAuthFailure {
   const keys = parseKeys(text);
   if (!Array.isArray(keys)) return new OAuthFailure('the document is no JSON Web Key Set');
   try {
-    const keyFor = jose().createLocalJWKSet({ keys });
+    const keyFor = jose().createLocalJWKSet({ keys: keys.map(forVerifying) });
     return { verify: (token, done) => settle(verify(token, keyFor), (): Verdict => 'invalid', done) };
   } catch (error) {
     return failureOf(error);
   }
+}
+
+/**
+ * Prepares a key for `jose`, which would verify nothing with one that has null for an absent member, or that also lists
+ * other operations, such as `sign`.
+ */
+function forVerifying(key: Jose.JWK): Jose.JWK {
+  const present: Jose.JWK = Object.fromEntries(Object.entries(key).filter(([, value]) => value !== null));
+  if (Array.isArray(present.key_ops)) present.key_ops = present.key_ops.filter((operation) => operation === 'verify');
+  return present;
 }
 
 async function sign(header: JsonObject, claims: JsonObject, { pem, passphrase }: PrivateKey): Promise<string> {

@@ -15,6 +15,8 @@ export function parseJwt(token: string, text: TextCoding): Jwt | null {
   const parts = /^([\w-]+)\.([\w-]+)\.([\w-]*)$/.exec(token);
   if (parts === null) return null;
   const header = decodePart(parts[1]!, text);
+  // The issuer of such a token has signed a text, and not the claims that it decodes to (RFC 7797, 7).
+  if (header?.['b64'] === false) return null;
   const claims = decodePart(parts[2]!, text);
   return header === null || claims === null ? null : { header, claims, hasSignature: parts[3] !== '' };
 }

@@ -81,6 +81,7 @@ test('forged, expired and confused tokens are refused', async () => {
     [key.token({ sub: ' ' }), /no name/],
     [key.token({ sub: ['admin'] }), /no name/],
     [`${header}.${encodePart([])}.${signature}`, /no JSON Web Token/],
+    [key.token({}, { crit: ['b64'], b64: false }), /no JSON Web Token/],
     ['opaque', /no JSON Web Token/],
     ['two words', /malformed/],
     ['a'.repeat(200_000), /longer/],
@@ -224,4 +225,17 @@ test('unsigned tokens are accepted only with the flag and without keys', async (
   assert.match(await outcome(begin, key.token(claims)), /no keys to verify/);
   assert.match(await outcome(await listen({ ...flag, ...shared.listenerConfigs }), unsigned(claims)), /not signed/);
   await assert.rejects(listen({}));
+});
+
+test('a key may have members that are null, and further operations, but must be for verifying', async () => {
+  await using issuer = await Issuer.start();
+  const keys = [
+    { ...key.jwk, kid: 'nulls', use: null, alg: null, key_ops: null },
+    { ...key.jwk, kid: 'both', key_ops: ['sign', 'verify'] },
+    { ...key.jwk, kid: 'other', key_ops: ['encrypt'] },
+  ];
+  issuer.respond = (response) => response.end(JSON.stringify({ keys }));
+  const begin = await listen(issuer.listenerConfigs);
+  for (const kid of ['nulls', 'both']) assert.equal(await outcome(begin, key.token({}, { kid })), 'User:alice');
+  assert.match(await outcome(begin, key.token({}, { kid: 'other' })), /no key/);
 });
