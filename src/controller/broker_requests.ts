@@ -281,17 +281,18 @@ export class BrokerRequests {
   ): readonly MetadataRecord[] {
     const { metadataVersion } = state.image.features;
     const registration = this.#registration(state);
-    const records: MetadataRecord[] = [];
-    if (condition === 'leaving') records.push(...registration.beginControlledShutdown(brokerId));
-    else if (condition === 'unfenced' && isFenced) records.push(...registration.unfence(brokerId));
-    else if (condition !== 'unfenced' && !isFenced) records.push(...registration.fence(brokerId));
+    // A part can have a record for each partition, which are too many for the arguments of a call.
+    const parts: (readonly MetadataRecord[])[] = [];
+    if (condition === 'leaving') parts.push(registration.beginControlledShutdown(brokerId));
+    else if (condition === 'unfenced' && isFenced) parts.push(registration.unfence(brokerId));
+    else if (condition !== 'unfenced' && !isFenced) parts.push(registration.fence(brokerId));
     if (metadataVersion >= METADATA_VERSION_OF.directoryAssignment && offlineLogDirs.length > 0) {
-      records.push(...registration.loseDirectories(brokerId, offlineLogDirs));
+      parts.push(registration.loseDirectories(brokerId, offlineLogDirs));
     }
     if (metadataVersion >= METADATA_VERSION_OF.cordonedLogDirectories && cordonedLogDirs !== null) {
-      records.push(...registration.cordonDirectories(brokerId, cordonedLogDirs));
+      parts.push(registration.cordonDirectories(brokerId, cordonedLogDirs));
     }
-    return records;
+    return parts.flat();
   }
 
   #decide(plan: Plan, told: (rejection: DecisionRejection | null) => void): void {

@@ -58,7 +58,7 @@ export class PartitionCreator {
         continue;
       }
       const decided = this.#decide(topic);
-      if (Array.isArray(decided)) records.push(...decided);
+      if (Array.isArray(decided)) for (const record of decided) records.push(record);
       outcomes.push(Array.isArray(decided) ? { name, errorCode: ErrorCode.NONE, errorMessage: null } : decided);
     }
     return { outcomes, records };

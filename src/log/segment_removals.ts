@@ -55,7 +55,7 @@ export class SegmentRemovals {
     if (baseOffsets.length === 0) return;
     this.#delayMs = delayMs;
     if (this.#toRename.length === 0) this.#clock.defer(() => this.#renameNext());
-    this.#toRename.push(...baseOffsets);
+    for (const baseOffset of baseOffsets) this.#toRename.push(baseOffset);
   }
 
   /**
@@ -69,7 +69,7 @@ export class SegmentRemovals {
   /** Deletes the files of these segments, which must be renamed already, after `delayMs`. */
   unlinkLater(baseOffsets: readonly number[], delayMs: number): void {
     this.#schedule(delayMs, () => {
-      this.#toUnlink.push(...baseOffsets);
+      for (const baseOffset of baseOffsets) this.#toUnlink.push(baseOffset);
       if (!this.#isUnlinking) this.#unlinkNext();
     });
   }

@@ -147,6 +147,10 @@ suite('adding partitions', () => {
     assert.equal(image.topicByName('t2')!.partitionCount, 4);
   });
 
+  test('more new partitions than a call can have arguments are planned', () => {
+    assert.equal(creator(200_000).plan([grow('t1', 150_001)]).records.length, 150_000);
+  });
+
   test('only topics that the client may alter grow, and the others look alike whether they exist or not', () => {
     const options = { ...twoTopics(), placer: placerOf({}), metadataVersion: () => 30 };
     const topics = [grow('t1', 2), grow('t2', 3), grow('t9', 2)];

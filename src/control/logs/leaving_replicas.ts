@@ -194,7 +194,7 @@ export class LeavingReplicas {
   /** The checkpoints may still list these replicas. */
   #keep(replicas: readonly LeavingReplica[]): void {
     const { clock, log } = this.#options;
-    this.#released.push(...replicas);
+    for (const replica of replicas) this.#released.push(replica);
     this.#retryAtMs = clock.monotonicMs() + RETRY_MS;
     const added = replicas.filter((replica) => !this.#kept.has(replica));
     if (added.length === 0) return;
