@@ -24,8 +24,8 @@ export function parseDuration(text: string): number | null {
 export function parseMoment(text: string, nowMs: number): number | null {
   const written = text.trim();
   if (written === 'now') return nowMs;
-  // A shorter number is more likely a year, a date or seconds. As milliseconds it would select all records.
-  if (/^(?:0|\d{12,15})$/.test(written)) return Number(written);
+  // Any other number is more likely seconds, or a date such as 20260301143000. As milliseconds it would select all records or none.
+  if (/^(?:0|\d{13})$/.test(written)) return Number(written);
   const agoMs = parseDuration(written.replace(/^-| ago$/, ''));
   const momentMs = agoMs === null ? parseDate(written) : nowMs - agoMs;
   return Number.isNaN(momentMs) ? null : Math.max(0, momentMs);

@@ -3,9 +3,9 @@ import { ErrorCode } from '../protocol/errors.ts';
 import { AdminError, orFailure, rejectionOf } from './admin_error.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { topicConfigs } from './configs.ts';
-import { offsetsAt } from './offsets.ts';
-import { checkSameTopic, chosenPartitions, existingTopics, partitionsOf } from './partitions.ts';
-import type { DeletedRecords, RecordDeletion } from './shapes/topics.ts';
+import { listOffsets, offsetsAt } from './offsets.ts';
+import { checkSameTopic, chosenPartitions, existingTopics, partitionsOf, partitionsText } from './partitions.ts';
+import type { DeletedRecords, RecordDeletion, TopicPartition } from './shapes/topics.ts';
 import { ordinaryTopics } from './topics.ts';
 
 /** Works out where each partition would start. It changes nothing. */
@@ -19,13 +19,16 @@ export async function planRecordDeletion(
   if (policy === 'compact') {
     throw new AdminError(
       'invalid',
-      `topic ${topic} has cleanup.policy=compact; to delete records, set it to compact,delete`,
+      `topic ${topic} has cleanup.policy=compact; to delete records, set it to compact,delete, ` +
+        'but first set retention.ms=-1 and retention.bytes=-1, or retention will delete further records',
     );
   }
   const states = await chosenPartitions(cluster, topic, chosen);
   const starts = await offsetsAt(cluster, states, 'earliest');
   const atTime = before !== 'end' && 'timeMs' in before ? await offsetsAt(cluster, states, before.timeMs) : null;
   const ends = await offsetsAt(cluster, states, 'latest');
+  const shrinkingByTime = states.filter((_, at) => atTime !== null && atTime[at]! > starts[at]!);
+  if (shrinkingByTime.length > 0) await cluster.retrying(() => checkTimestamps(cluster, shrinkingByTime));
   const partitions = states.map(({ partition }, at) => {
     const [startOffset, endOffset] = [starts[at]!, ends[at]!];
     const offset = before !== 'end' && 'offset' in before ? before.offset : (atTime?.[at] ?? endOffset);
@@ -38,6 +41,15 @@ export async function planRecordDeletion(
     return { partition, startOffset, newStartOffset: Math.max(startOffset, offset), endOffset, error: null };
   });
   return { topic, topicId: found.topicId, partitions, dryRun: true };
+}
+
+/** Rejects if a partition has no timestamps. To ListOffsets, even its newest records are older than any time. */
+async function checkTimestamps(cluster: ClusterClient, partitions: readonly TopicPartition[]): Promise<void> {
+  const { offsets } = await listOffsets(cluster, partitions, 0);
+  for (const { error } of offsets) if (error !== null) throw error;
+  const undated = offsets.filter(({ offset }) => offset === null);
+  if (undated.length === 0) return;
+  throw new AdminError('invalid', `no record of ${partitionsText(undated)} has a timestamp; delete by offset there`);
 }
 
 /** Deletes what a plan shows. Records that have arrived since then stay. */

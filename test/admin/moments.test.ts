@@ -26,6 +26,10 @@ test('a moment is a date, a time ago or milliseconds, and never negative', () =>
   equal(parseMoment('1969-12-31T23:59:59.999Z', NOW), 0);
 });
 
+test('a date without separators is not taken for milliseconds', () => {
+  for (const text of ['202603011430', '20260301143000']) equal(parseMoment(text, NOW), null, text);
+});
+
 test('what could be taken for another moment is refused', () => {
   for (const text of ['', '2026', '1772366400', '2026-02-30', '2026-03-01T25:00', '03/01/2026', '-1']) {
     equal(parseMoment(text, NOW), null, text);

@@ -117,6 +117,12 @@ describe('commands for topics, brokers and the cluster', { skip: skipOnKafka }, 
     await cli.expect('topic offsets timed', /0 +6 +6 +6\n/);
   });
 
+  test('a partition without timestamps is not emptied by a time', limited, async () => {
+    await filled('undated', [recordBatch(['a'], -1)]);
+    await cli.refuses('topic records-delete undated --before-time 2020-01-01 --yes', /undated-0 has a timestamp/);
+    await cli.expect('topic delete undated --yes');
+  });
+
   test('configs of brokers change, and secrets stay hidden', limited, async () => {
     await cli.refuses('broker alter --set message.max.bytes=1', /either the id of a broker or --all/);
     await cli.refuses('broker describe 9', /no broker 9; the brokers are 1, 2, 3/);
@@ -130,7 +136,7 @@ describe('commands for topics, brokers and the cluster', { skip: skipOnKafka }, 
 
   test('a dry run does not promise to delete records of a compacted topic', limited, async () => {
     await cli.expect('topic create compacted -p 1 -r 1 -c cleanup.policy=compact');
-    await cli.refuses('topic records-delete compacted --all --dry-run', /set it to compact,delete/);
+    await cli.refuses('topic records-delete compacted --all --dry-run', /set it to compact,delete.*retention.ms=-1/);
     await cli.expect('topic delete compacted --yes');
   });
 
