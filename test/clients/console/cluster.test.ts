@@ -318,6 +318,22 @@ describe('the console of a cluster', { skip }, () => {
     }
   });
 
+  test('says what a reading back from a time leaves out', async () => {
+    await ui.visit('topic?name=notes&time=1d', 'No records match', 'written later are left out');
+  });
+
+  test('live tabs leave connections for the others', async (t) => {
+    const place = 'topic?name=orders&order=live';
+    const tabs = await Promise.all([1, 2, 3, 4].map(() => ui.newTab()));
+    t.after(() => Promise.all(tabs.map(({ page }) => page.close())));
+    await Promise.all(tabs.map((tab) => tab.visit(place, '0 new records')));
+    await ui.visit(place, '4 other tabs are live already');
+    await tabs[0].press('Stop');
+    await tabs[0].see('Stopped.');
+    await ui.page.reload();
+    await ui.see('0 new records');
+  });
+
   test('a user sees only what its ACLs allow, and learns what to do', async () => {
     await ui.press('Log out');
     await ui.logIn('guest', 'guest-secret');

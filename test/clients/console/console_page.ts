@@ -36,7 +36,13 @@ export class ConsolePage implements AsyncDisposable {
   /** @param url the HTTP side of a node */
   static async open(url: string): Promise<ConsolePage> {
     const browser = await chromium.launch({ executablePath: CHROMIUM, args: FLAGS });
-    return new ConsolePage(await browser.newPage({ reducedMotion: 'reduce' }), url);
+    const context = await browser.newContext({ reducedMotion: 'reduce' });
+    return new ConsolePage(await context.newPage(), url);
+  }
+
+  /** Opens another tab, which shares the login. */
+  async newTab(): Promise<ConsolePage> {
+    return new ConsolePage(await this.page.context().newPage(), this.#url);
   }
 
   /** Opens a link, such as `topics?page=2`, and waits for texts. */

@@ -6,6 +6,8 @@ import { get, stream, topicPath } from '../../state/api.ts';
 
 export const LIVE_ROWS = 200;
 const DRAW_MS = 100;
+/** A browser opens six connections to a node for all its tabs. If live streams took them all, every tab would hang. */
+const LIVE_TABS_MAX = 4;
 
 export interface Reading {
   /** The last event, with the records of all events. */
@@ -27,6 +29,7 @@ export function useReading(topic: string, isLive: boolean, bodyOf: () => object)
       setReading({ found, isRunning: true });
     };
     try {
+      if (isLive) await joinLiveTabs(end.signal);
       const path = `${topicPath(topic)}/records/${isLive ? 'live' : 'search'}`;
       for await (const event of stream<FoundRecords>(path, bodyOf(), end.signal)) {
         const old = found?.records ?? [];
@@ -39,6 +42,7 @@ export function useReading(topic: string, isLive: boolean, bodyOf: () => object)
     } catch (error) {
       if (!end.signal.aborted) failure = (error as Error).message;
     }
+    end.abort();
     clearTimeout(timer);
     setReading({ found, isRunning: false, failure });
   }
@@ -47,6 +51,23 @@ export function useReading(topic: string, isLive: boolean, bodyOf: () => object)
     return () => end.abort();
   }, []);
   return [reading, () => end.abort()];
+}
+
+/** Counts this tab among the live ones until the signal. Rejects if they are too many. */
+async function joinLiveTabs(signal: AbortSignal): Promise<void> {
+  const name = 'millrace-live';
+  const ended = new Promise((resolve) => signal.addEventListener('abort', resolve));
+  let locks: LockInfo[];
+  try {
+    navigator.locks.request(name, { mode: 'shared' }, () => ended).catch(() => {});
+    locks = (await navigator.locks.query()).held ?? [];
+  } catch {
+    // A page has locks only over TLS or from localhost, and only if it may store data.
+    return;
+  }
+  const tabs = new Set(locks.filter((lock) => lock.name === name).map(({ clientId }) => clientId));
+  if (tabs.size <= LIVE_TABS_MAX) return;
+  throw new Error(`${LIVE_TABS_MAX} other tabs are live already; stop or close one of them`);
 }
 
 /** Saves whole records in the order of their offsets, so that producing the file keeps the order of each key. */
