@@ -31,9 +31,9 @@ export class TlsContext {
   #server: Server | null = null;
   readonly #handshakes = new WeakMap<net.Socket, HandshakeEvents>();
 
-  /** Reads the stores. Returns why the settings cannot be used, if so. */
-  static load(settings: TlsSettings): TlsContext | string {
-    const keys = settings.keys === null ? [] : readKeys(settings.keys);
+  /** Reads the stores, or with `keptKeys` only the trust store. Returns why the settings cannot be used, if so. */
+  static load(settings: TlsSettings, keptKeys?: readonly KeyEntry[]): TlsContext | string {
+    const keys = keptKeys ?? (settings.keys === null ? [] : readKeys(settings.keys));
     if (typeof keys === 'string') return keys;
     const trusted = settings.trust && readTrusted(settings.trust);
     if (typeof trusted === 'string') return trusted;

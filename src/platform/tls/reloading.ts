@@ -86,11 +86,21 @@ export class ReloadingContext {
     this.#problem = problem;
     // A file can become readable, and a certificate valid, without a new stamp.
     this.#retryAtMs = problem === null ? Infinity : Date.now() + RETRY_MS;
-    if (typeof loaded === 'string' || problem !== null) return;
+    if (typeof loaded === 'string' || problem !== null) return this.#loadOnlyTrust();
     this.#context = loaded;
     this.#warnAtMs = 0;
     const validUntil = loaded.keys[0]?.chain[0]!.validToDate.toISOString() ?? null;
     if (old !== null) this.#log?.info('loaded changed TLS certificates', { validUntil });
+  }
+
+  /** A refused key store must not keep an authority trusted that was removed from the trust store. */
+  #loadOnlyTrust(): void {
+    const old = this.#context;
+    if (old === null) return;
+    const loaded = TlsContext.load(this.#settings, old.keys);
+    if (typeof loaded === 'string' || loaded.trusted?.join() === old.trusted?.join()) return;
+    this.#context = loaded;
+    this.#log?.info('loaded a changed trust store');
   }
 
   #warnOfExpiry({ keys, trusted }: TlsContext): void {

@@ -1,0 +1,24 @@
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { test } from 'node:test';
+import type { TlsContext } from '../../../src/platform/tls/context.ts';
+import { ReloadingContext } from '../../../src/platform/tls/reloading.ts';
+import { fileWith, fixture, settings } from './fixtures.ts';
+
+test('an authority can be removed from the trust store while the key store is refused', (t) => {
+  const store = (...names: string[]) => ({
+    path: fileWith(t, Buffer.concat(names.map(fixture))),
+    type: 'PEM' as const,
+    password: null,
+  });
+  const keys = { ...store('ec.key', 'ec.chain'), keyPassword: null };
+  const trust = store('root.pem', 'middle.pem');
+  const reloading = new ReloadingContext(settings({ keys, trust }), null);
+  const before = reloading.current() as TlsContext;
+  writeFileSync(keys.path, 'damaged');
+  assert.equal(reloading.current(), before);
+  writeFileSync(trust.path, fixture('middle.pem'));
+  const after = reloading.current() as TlsContext;
+  assert.deepEqual([before.trusted!.length, after.trusted!.length], [2, 1]);
+  assert.equal(after.keys, before.keys);
+});
