@@ -1,4 +1,4 @@
-import { nearestName } from '../config/nearest.ts';
+import { configSuggestion, nearestName } from '../config/nearest.ts';
 import { STORED_REPLICAS_KEY } from '../config/replica_defaults.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import {
@@ -59,7 +59,7 @@ export async function alterConfigs(
   const unknown = [...set, ...unset].filter((name) => !names.has(name) && !UNLISTED.test(name));
   const warnings = unknown.slice(0, WARNINGS_MAX).map((name) => {
     const nearest = nearestName(name, names);
-    return `the broker lists no config ${name}, so this may have no effect${nearest === null ? '' : `; did you mean ${nearest}?`}`;
+    return `the broker lists no config ${name}, so this may have no effect${configSuggestion(name, nearest)}`;
   });
   return { set, unset, dryRun, warnings };
 }

@@ -9,7 +9,7 @@ import { findNodeKey, NODE_KEYS } from './keys.ts';
 import { STORED_KEYS } from './keys/replication.ts';
 import { findBrokerKey, readListenerKey } from './listener_keys.ts';
 import { checkLockOut } from './lock_out.ts';
-import { limitedNameSearch, type NameSearch } from './nearest.ts';
+import { configSuggestion, limitedNameSearch, type NameSearch } from './nearest.ts';
 import type { NodeConfig } from './node_config.ts';
 import { shownUrl } from './oauth_endpoint.ts';
 import { DEFAULT_ORIGIN, type ConfigEntry } from './origin.ts';
@@ -246,7 +246,7 @@ function warnUnknown(entry: ConfigEntry, search: NameSearch, findings: Findings)
   const nearest = search(entry.name.slice(prefix.length), names);
   const variable = officialVariable(entry.origin.place);
   const hint =
-    variable !== null ? `; set ${variable} instead` : nearest === null ? '' : `; did you mean ${prefix}${nearest}?`;
+    variable !== null ? `; set ${variable} instead` : configSuggestion(entry.name, nearest && prefix + nearest);
   findings.warnings.push(`${where} is not a config of Millrace or Apache Kafka and is ignored${hint}`);
 }
 

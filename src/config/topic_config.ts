@@ -8,7 +8,7 @@ import {
   type TopicNumberKey,
   type TopicTextKey,
 } from './keys.ts';
-import { nearestName, type NameSearch } from './nearest.ts';
+import { configSuggestion, nearestName, type NameSearch } from './nearest.ts';
 import type { CleanupPolicy, CompressionType, TimestampType, TopicConfig, WrittenConfig } from './node_config.ts';
 import { configSource, type DynamicConfigs } from './dynamic_configs.ts';
 import { configValueText, InvalidValue, parseConfigValue, quoted, type ConfigValue } from './value.ts';
@@ -189,7 +189,7 @@ function parseOverrides(
 function suggestion(name: string, search: NameSearch): string {
   const names = TOPIC_CONFIGS.map((key) => key.name);
   const nearest = findTopicConfig(name.replace(/^log\./, ''))?.name ?? search(name, names);
-  return nearest === null ? '' : `; did you mean ${nearest}?`;
+  return configSuggestion(name, nearest);
 }
 
 function checkTopicConfig(config: TopicConfig): InvalidTopicConfig | null {

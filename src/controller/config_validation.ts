@@ -3,7 +3,7 @@ import type { DynamicConfigs } from '../config/dynamic_configs.ts';
 import { combinationProblem, dynamicConfigsProblem } from '../config/dynamic_validation.ts';
 import { GROUP_BOUNDS } from '../config/group_settings.ts';
 import { findClientMetricsConfig, findGroupConfig, GROUP_CONFIGS } from '../config/keys.ts';
-import { limitedNameSearch, type NameSearch } from '../config/nearest.ts';
+import { configSuggestion, limitedNameSearch, type NameSearch } from '../config/nearest.ts';
 import type { TopicConfig, WrittenConfig } from '../config/node_config.ts';
 import { deriveTopicConfig, InvalidTopicConfig } from '../config/topic_config.ts';
 import { InvalidValue, parseConfigValue, quoted, type ConfigValue } from '../config/value.ts';
@@ -163,7 +163,7 @@ function unknownGroupConfig(name: string, search: NameSearch): ConfigRejection {
   const names = GROUP_CONFIGS.map((key) => key.name);
   const related = [name.replace(/^group\./, ''), `consumer.${name}`, `streams.${name}`];
   const meant = related.filter((one) => findGroupConfig(one) !== null).join(' or ') || search(name, names);
-  return invalidConfig(`Unknown group config name: ${quoted(name)}${meant === null ? '' : `; did you mean ${meant}?`}`);
+  return invalidConfig(`Unknown group config name: ${quoted(name)}${configSuggestion(name, meant)}`);
 }
 
 function rejectionOfClientMetrics(entries: ReadonlyMap<string, string>): ConfigRejection | null {

@@ -41,6 +41,10 @@ test('a topic has the configs of its node unless it overrides them', () => {
 
 test('unknown names, invalid values and wrong combinations are refused, as in Kafka', () => {
   match(rejection({ 'segment.byte': '1' }), /Unknown topic config name: segment\.byte; did you mean segment\.bytes\?/);
+  for (const name of ['retention', 'retention.days', 'retention.hours', 'retention.minutes']) {
+    match(rejection({ [name]: '7' }), /mean retention\.ms, with the value converted to milliseconds\?/);
+  }
+  match(rejection({ 'retention.gb': '7' }), /name: retention\.gb$/);
   match(rejection({ 'log.retention.ms': '1' }), /; did you mean retention\.ms\?/);
   match(rejection({ nonsense: '1' }), /Unknown topic config name: nonsense$/);
   match(rejection({ 'segment.bytes': '1' }), /Invalid value 1 for configuration segment\.bytes/);
