@@ -73,6 +73,15 @@ export function doubtAboutLines(chunk: Buffer): string | null {
   return "a carriage return alone does not end a record; if it should, use --delimiter '\\r'";
 }
 
+/** Passes on the input of a terminal up to a line that fills its buffer. Linux silently drops the rest of such a line. */
+export async function* untilCutLine(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  for await (const chunk of chunks) {
+    const start = chunk.toString('latin1').search(/(?<![^\n])[^\n]{4095}/);
+    yield start < 0 ? chunk : chunk.subarray(0, start);
+    if (start >= 0) throw new AdminError('invalid', 'a terminal cuts a line after 4,095 bytes; use a file or a pipe');
+  }
+}
+
 /** Drops a byte order mark, and converts UTF-16 that has one to UTF-8. All other bytes pass as they are. */
 export async function* asUtf8(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   let head = Buffer.alloc(0);

@@ -1,11 +1,12 @@
 import { accessSync, constants, statSync } from 'node:fs';
 import { addAbortSignal } from 'node:stream';
 import { setImmediate as nextRound } from 'node:timers/promises';
-import { AdminError } from '../../admin/admin_error.ts';
+import { AdminError, orFailure } from '../../admin/admin_error.ts';
 import type { ClusterClient } from '../../admin/cluster_client.ts';
+import { topicConfigs } from '../../admin/configs.ts';
 import { Producer } from '../../admin/records/producer.ts';
 import type { CodecName } from '../../admin/records/record_bytes.ts';
-import { countText } from '../../base/figures.ts';
+import { countText, durationText } from '../../base/figures.ts';
 import { visibleText } from '../../base/visible_text.ts';
 import type { ParsedClientOptions } from '../common/client_arguments.ts';
 import type { Report, Session } from '../common/cluster_command.ts';
@@ -14,7 +15,7 @@ import type { Output } from '../common/output.ts';
 import { Progress } from '../common/progress.ts';
 import { cannotRead } from '../common/text_file.ts';
 import { afterGrace } from './grace.ts';
-import { asUtf8, doubtAboutLines, InputLines } from './input_lines.ts';
+import { asUtf8, doubtAboutLines, InputLines, untilCutLine } from './input_lines.ts';
 import { LineRecords, type LineOptions } from './line_records.ts';
 import { openFile, type Streams } from './streams.ts';
 
@@ -53,11 +54,26 @@ export async function produce(
   const { acknowledged, deliveries: partitions, recordsInDoubt: inDoubt } = producer;
   const facts = { topic, read: feed.count, acknowledged, inDoubt, partitions };
   if (problems.size === 0) {
-    return { text: '', facts, note: `Produced ${countText(acknowledged, 'record')} to ${topic}.\n` };
+    const warnings = feed.ageMsMax > 0 ? await retentionWarnings(cluster, topic, feed.ageMsMax) : [];
+    return { text: '', facts, warnings, note: `Produced ${countText(acknowledged, 'record')} to ${topic}.\n` };
   }
   const doubt = inDoubt === 0 ? '' : `; ${countText(inDoubt)} more may have been stored`;
   const note = `Stopped with ${countText(feed.count, 'record')} read and ${countText(acknowledged)} acknowledged${doubt}.\n`;
   return { text: '', facts, note, exitCode: FAILED };
+}
+
+/** Retention goes by timestamps, so a copy of old records can look complete, and be gone some minutes later. */
+async function retentionWarnings(cluster: ClusterClient, topic: string, ageMs: number): Promise<string[]> {
+  const keys = ['retention.ms', 'cleanup.policy', 'message.timestamp.type'];
+  const configs = await orFailure(topicConfigs(cluster, [topic], keys));
+  if (configs instanceof AdminError) return [];
+  const [retention, policy, type] = keys.map((key) => configs.get(topic)?.find(({ name }) => name === key)?.value);
+  const retentionMs = Number(retention ?? -1);
+  if (retentionMs < 0 || ageMs <= retentionMs || !policy?.includes('delete') || type !== 'CreateTime') return [];
+  return [
+    `topic ${topic} keeps records for ${durationText(retentionMs)}, but these are up to ${durationText(ageMs)} old, ` +
+      'so they can be deleted at any moment; raise its retention.ms, or send them with --timestamp now',
+  ];
 }
 
 /** A mistyped name must not leave half of the files sent. */
@@ -73,6 +89,8 @@ function checkReadable(path: string): void {
 /** Passes files to a producer, as fast as it takes them. */
 class Feed {
   count = 0;
+  /** The age of the oldest record when it was read. */
+  ageMsMax = 0;
   readonly #producer: Producer;
   readonly #records: LineRecords;
   readonly #options: ProduceOptions;
@@ -96,7 +114,8 @@ class Feed {
       const name = path === '-' ? 'standard input' : path;
       if (input.isTTY) this.#output.complain('Type records, and end with Ctrl-D.\n');
       try {
-        await this.#send(addAbortSignal(this.#stop, input), input.isTTY ? null : progress);
+        addAbortSignal(this.#stop, input);
+        await (input.isTTY ? this.#send(untilCutLine(input), null) : this.#send(input, progress));
       } catch (error) {
         this.#producer.failed.throwIfAborted();
         if (this.#stop.aborted && input.isTTY && !whole) return;
@@ -150,6 +169,7 @@ class Feed {
       if (record === null) continue;
       this.#producer.append(record);
       this.count++;
+      if (record.timestamp >= 0) this.ageMsMax = Math.max(this.ageMsMax, nowMs - record.timestamp);
     }
     return false;
   }

@@ -49,6 +49,21 @@ describe('produce', { timeout: hangLimitMs }, () => {
     );
   });
 
+  test('stops at a line that the terminal has cut', async () => {
+    const whole = `${'x'.repeat(4094)}\n`;
+    const input = Object.assign(new PassThrough().end(`${whole}x${whole}`), { isTTY: true });
+    match(await run('produce pasted', { input }).failure(), /line 2: a terminal cuts/);
+    equal(await consume('pasted -e'), whole);
+  });
+
+  test('warns of records that are older than the retention', async () => {
+    for (const age of ['6d', '8d']) {
+      const sending = run(`produce aged --timestamp ${age}`, { input: 'a' });
+      await sending.text();
+      equal(sending.complained.includes('raise its retention.ms'), age === '8d');
+    }
+  });
+
   test('compresses with every codec', async () => {
     const lines = numberedLines(20_000);
     for (const [codec, name] of CODEC_NAMES.entries()) {
