@@ -177,18 +177,21 @@ function coversEpoch({ state, producerEpoch }: Transaction, epoch: number): bool
 
 /**
  * Returns the leader of each partition of the coordinators' log, or null if the user cannot see that topic. A leader counts
- * only if it says so itself: one that has not heard of its election lists no transactions, and reports no error.
+ * only if it says so itself: one that has not heard of its election lists no transactions, and reports no error. The replicas
+ * in sync must agree, because one that has not heard of its successor lists old transactions.
  */
 async function coordinators(cluster: ClusterClient): Promise<(number | null)[] | null> {
-  const leaders = leadersIn(await cluster.metadata([TRANSACTION_LOG]));
-  if (leaders.length === 0) return null;
+  const partitions = (await cluster.metadata([TRANSACTION_LOG])).topics.flatMap(partitionsOf);
+  if (partitions.length === 0) return null;
   const request = { topics: [{ name: TRANSACTION_LOG }], allowAutoTopicCreation: false };
   const { answers } = await cluster.gather(
-    new Set(leaders.filter((leader) => leader !== null)),
-    async (leader) => [leader, leadersIn(await cluster.ask(leader, METADATA, request))] as const,
+    new Set(partitions.flatMap(({ leader, isr }) => (leader === null ? [] : [leader, ...isr]))),
+    async (nodeId) => [nodeId, leadersIn(await cluster.ask(nodeId, METADATA, request))] as const,
   );
   const ownViews = new Map<number | null, (number | null)[]>(answers);
-  return leaders.map((leader, partition) => (ownViews.get(leader)?.[partition] === leader ? leader : null));
+  return partitions.map(({ partition, leader, isr }) =>
+    [leader, ...isr].every((nodeId) => ownViews.get(nodeId)?.[partition] === leader) ? leader : null,
+  );
 }
 
 function leadersIn({ topics }: MetadataResponse): (number | null)[] {

@@ -11,18 +11,21 @@ import type { Message } from '../../src/protocol/schema_language.ts';
  * @param starts where the open transaction of `t-0` starts, at each look
  * @param errorCode the response to a question about a transactional id
  * @param ownView the coordinator in the metadata of `coordinator` itself
+ * @param followerView the coordinator in the metadata of its follower, broker 3
  */
 function clusterOf(
   coordinator: number,
   starts = [5, 5],
   errorCode: number = ErrorCode.NOT_COORDINATOR,
-  { ownView = coordinator, known = [] as object[] } = {},
+  { ownView = coordinator, known = [] as object[], followerView = coordinator } = {},
 ): ClusterClient {
-  const responses: Record<string, () => object> = {
+  const responses: Record<string, (nodeId: number) => object> = {
     DescribeClusterRequest: () => ({
       brokers: [1, 2].map((brokerId) => ({ brokerId, host: 'host.example', port: 1, isFenced: brokerId === 2 })),
     }),
-    MetadataRequest: () => ({ topics: [{ partitions: [{ leaderId: ownView, replicaNodes: [], isrNodes: [] }] }] }),
+    MetadataRequest: (nodeId) => ({
+      topics: [{ partitions: [{ leaderId: nodeId === 3 ? followerView : ownView, replicaNodes: [], isrNodes: [] }] }],
+    }),
     ListTransactionsRequest: () => ({ transactionStates: known }),
     DescribeTransactionsRequest: () => ({ transactionStates: [{ errorCode, ...known[0] }] }),
     DescribeProducersRequest: () => {
@@ -32,15 +35,15 @@ function clusterOf(
       return { topics: [{ name: 't', partitions: [{ partitionIndex: 0, errorCode: 0, activeProducers }] }] };
     },
   };
-  const askAny = ({ request }: { request: Message }) =>
-    Promise.resolve({ errorCode: 0, ...responses[request.name]!() });
+  const ask = (nodeId: number, { request }: { request: Message }) =>
+    Promise.resolve({ errorCode: 0, ...responses[request.name]!(nodeId) });
   const metadata = ([name]: string[]) => {
     const partitions = [
-      { partitionIndex: 0, leaderId: name === 't' ? 1 : coordinator, replicaNodes: [], isrNodes: [] },
+      { partitionIndex: 0, leaderId: name === 't' ? 1 : coordinator, replicaNodes: [], isrNodes: [3] },
     ];
     return Promise.resolve({ topics: [{ name, errorCode: 0, partitions }] });
   };
-  const ask = (_: number, api: { request: Message }) => askAny(api);
+  const askAny = (api: { request: Message }) => ask(1, api);
   const parts = { options: { clock: { wallMs: () => 0 } }, learn() {}, metadata, ask, askAny };
   return Object.setPrototypeOf(parts, ClusterClient.prototype) as ClusterClient;
 }
@@ -66,6 +69,12 @@ test('nothing is said to hang, or aborted, while a coordinator has not heard of 
   const behind = () => clusterOf(1, [5, 5], ErrorCode.NOT_COORDINATOR, { ownView: 2 });
   await rejects(findHanging(behind(), { topic: 't' }), /cannot tell/);
   await rejects(abortHanging(behind(), { topic: 't', partition: 0, startOffset: 5 }), /cannot tell/);
+});
+
+test('nothing is said to hang, or aborted, while a coordinator has not heard of its successor', async () => {
+  const cutOff = () => clusterOf(1, [5, 5], ErrorCode.NOT_COORDINATOR, { followerView: 3 });
+  await rejects(findHanging(cutOff(), { topic: 't' }), /cannot tell/);
+  await rejects(abortHanging(cutOff(), { topic: 't', partition: 0, startOffset: 5 }), /cannot tell/);
 });
 
 test('a transaction hangs if its coordinator is in another one of the same producer', async () => {
