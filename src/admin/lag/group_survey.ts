@@ -7,6 +7,7 @@ import { describeGroups, withoutMembers, type DescribedGroup } from '../group_me
 import { committedOffsets, fetchOffsets, type CommittedOffset } from '../group_offsets.ts';
 import { existingGroup } from '../groups.ts';
 import { batchesOf, wholePage } from '../lists.ts';
+import { withNewestLeaders } from '../newest_leaders.ts';
 import { listOffsets } from '../offsets.ts';
 import { byTopic, comparePartitions, partitionName } from '../partitions.ts';
 import { clientCodecs } from '../records/record_bytes.ts';
@@ -32,12 +33,14 @@ interface Unmeasured {
 /** Describes groups with their lag. It remembers the first unread records, so keep it, and make one call at a time. */
 export class GroupSurvey {
   readonly #cluster: ClusterClient;
+  readonly #isComplete: boolean;
   readonly #meter: LagMeter<LedTopic, CommittedGroup>;
   readonly #topicsById = new Map<string, LedTopic>();
 
   /** @param effort `bounded` leaves reads beyond its limits to the next call. Until then, their ages are unknown. */
   constructor(cluster: ClusterClient, effort: keyof typeof LIMITS) {
     this.#cluster = cluster;
+    this.#isComplete = effort === 'complete';
     this.#meter = new LagMeter({
       clock: cluster.options.clock,
       codecs: clientCodecs(),
@@ -89,7 +92,8 @@ export class GroupSurvey {
   async #measure(groups: Unmeasured[], missingCoordinators: MissingNode[]): Promise<Page<GroupDetail>> {
     const cluster = this.#cluster;
     const partitions = [...new Map(groups.flatMap(({ rows }) => [...rows])).values()];
-    const { topics } = await cluster.metadata([...new Set(partitions.map(({ topic }) => topic))]);
+    const metadata = await cluster.metadata([...new Set(partitions.map(({ topic }) => topic))]);
+    const topics = this.#isComplete ? await withNewestLeaders(cluster, metadata) : metadata.topics;
     const { ends, missing: missingEnds } = await endsOf(cluster, partitions, { topics });
     const leaders = this.#learnLeaders({ topics }, ends);
     const topicIds = new Map(Array.from(this.#topicsById.values(), ({ name, id }) => [name, id]));

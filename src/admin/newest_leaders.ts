@@ -1,0 +1,34 @@
+import type { MetadataResponse } from '../protocol/schema/03_metadata.ts';
+import { METADATA, type ClusterClient } from './cluster_client.ts';
+
+/**
+ * Returns the topics of a response with the newest leaders that any of their brokers knows. A broker that is cut off from the
+ * controllers still names itself as a leader, and tells where its log ended when it was replaced.
+ */
+export async function withNewestLeaders(
+  cluster: ClusterClient,
+  { brokers, topics }: MetadataResponse,
+): Promise<MetadataResponse['topics']> {
+  const replicated = topics.flatMap(({ partitions }) => partitions).filter((one) => one.replicaNodes.length > 1);
+  const hosts = new Set(replicated.flatMap(({ replicaNodes }) => [...replicaNodes]));
+  const request = { topics: topics.map(({ name }) => ({ name })), allowAutoTopicCreation: false };
+  const { answers } = await cluster.gather(
+    brokers.map(({ nodeId }) => nodeId).filter((nodeId) => hosts.has(nodeId)),
+    (nodeId) => cluster.ask(nodeId, METADATA, request),
+  );
+  const views = Map.groupBy(
+    answers.flatMap((answer) => answer.topics),
+    ({ name }) => name,
+  );
+  for (const broker of answers.flatMap((answer) => answer.brokers)) {
+    if (!brokers.some(({ nodeId }) => nodeId === broker.nodeId)) cluster.learn(broker.nodeId, broker);
+  }
+  return topics.map((topic) => {
+    const newest = new Map(topic.partitions.map((one) => [one.partitionIndex, one]));
+    const same = views.get(topic.name)?.filter(({ topicId }) => topicId === topic.topicId) ?? [];
+    for (const one of same.flatMap(({ partitions }) => partitions)) {
+      if (one.leaderEpoch > (newest.get(one.partitionIndex)?.leaderEpoch ?? -1)) newest.set(one.partitionIndex, one);
+    }
+    return { ...topic, partitions: [...newest.values()] };
+  });
+}
