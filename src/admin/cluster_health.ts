@@ -7,10 +7,10 @@ import { topicConfigs } from './configs.ts';
 import { askEach } from './live/own_apis.ts';
 import { listLogDirs } from './log_dirs.ts';
 import { withoutMoves } from './moves/reassignments.ts';
-import { existingTopics, partitionsOf, partitionsText, type PartitionState } from './partitions.ts';
+import { existingTopics, mayHideTopics, partitionsOf, partitionsText, type PartitionState } from './partitions.ts';
 import { describeQuorum } from './quorum.ts';
 
-/** An entry of `unchecked`. Metadata omits the topics that a user may not describe, without an error. */
+/** An entry of `unchecked`. */
 export const HIDDEN_TOPICS = 'all topics';
 
 interface ClusterHealth {
@@ -27,7 +27,7 @@ interface ClusterHealth {
 export async function checkHealth(cluster: ClusterClient): Promise<ClusterHealth> {
   const brokers = await registeredBrokers(cluster);
   const partitions = (await existingTopics(cluster, null)).flatMap(partitionsOf);
-  const [wildcard] = (await cluster.metadata(['*'])).topics;
+  const isPartial = await mayHideTopics(cluster);
   const offline = partitions.filter(({ leader }) => leader === null);
   const incomplete = partitions.filter(({ leader, isr, replicas }) => leader !== null && isr.length < replicas.length);
   const minimums = await topicConfigs(
@@ -62,7 +62,7 @@ export async function checkHealth(cluster: ClusterClient): Promise<ClusterHealth
   const unchecked = [
     ...(quorum === null ? ['the quorum'] : []),
     ...(directories === null ? ['the log directories'] : []),
-    ...(wildcard?.errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED ? [HIDDEN_TOPICS] : []),
+    ...(isPartial ? [HIDDEN_TOPICS] : []),
   ];
   return { isHealthy: problems.length === 0, problems, unchecked, offline, underMinIsr, underReplicated };
 }

@@ -33,6 +33,12 @@ export async function existingTopics(
   return (topics as TopicMetadata[]).toSorted((one, other) => (one.name < other.name ? -1 : 1));
 }
 
+/** Whether lists of topics and offsets may be incomplete. They omit what the user may not describe, without an error. */
+export async function mayHideTopics(cluster: ClusterClient): Promise<boolean> {
+  const [wildcard] = (await cluster.metadata(['*'])).topics;
+  return wildcard?.errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+}
+
 /** Throws if a topic no longer has the id that was seen before. Offsets of the old topic would name other records. */
 export function checkSameTopic({ name, topicId }: TopicMetadata, formerId = topicId): void {
   if (topicId !== formerId) throw new AdminError('not-found', `topic ${name} was deleted and created again`);

@@ -5,7 +5,7 @@ import { describeLogDirsRequest, describeLogDirsResponse } from '../../protocol/
 import { AdminError } from '../admin_error.ts';
 import { gatherFromBrokers } from '../brokers.ts';
 import type { ClusterClient } from '../cluster_client.ts';
-import { partitionName, partitionsIn, type PartitionState } from '../partitions.ts';
+import { mayHideTopics, partitionName, partitionsIn, type PartitionState } from '../partitions.ts';
 import type { TopicPartition } from '../shapes/topics.ts';
 
 /** Rejects if the user may not describe a topic on these brokers. Metadata omits such topics, but log directories do not. */
@@ -30,8 +30,10 @@ export async function checkNothingHidden(
   // Some of them may just have been created or deleted.
   const { topics } = await cluster.metadata([...unseen]);
   const hidden = topics.filter(({ errorCode }) => errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED);
-  if (hidden.length === 0) return;
-  const danger = `the drain ${isCertain ? 'would' : 'might'} miss ${countText(hidden.length, 'topic')}`;
+  // No directory shows a topic whose replicas are all down.
+  if (hidden.length === 0 && (isCertain || !(await mayHideTopics(cluster)))) return;
+  const missed = hidden.length === 0 ? 'topics' : countText(hidden.length, 'topic');
+  const danger = `the drain ${isCertain ? 'would' : 'might'} miss ${missed}`;
   throw new AdminError('denied', `${danger} that you may not describe; it needs Describe on all topics`);
 }
 
