@@ -1,6 +1,7 @@
 import { findCoordinatorRequest, findCoordinatorResponse } from '../protocol/schema/10_find_coordinator.ts';
-import { accepted } from './admin_error.ts';
+import { accepted, AdminError, orFailure } from './admin_error.ts';
 import type { ClusterClient } from './cluster_client.ts';
+import { withDoubt } from './lost_response.ts';
 import { withinLimit } from './text_limit.ts';
 
 type Coordinated = keyof typeof KEY_TYPES;
@@ -25,6 +26,22 @@ export function atCoordinator<Result>(
   work: (nodeId: number) => Promise<Result>,
 ): Promise<Result> {
   return cluster.retrying(async () => work(await findCoordinator(cluster, kind, key)));
+}
+
+/** Like `atCoordinator`, for a change. It stays in doubt even if the last attempt has found no coordinator. */
+export async function changeAtCoordinator(
+  cluster: ClusterClient,
+  kind: Coordinated,
+  key: string,
+  change: (nodeId: number) => Promise<void>,
+): Promise<void> {
+  let wasTried = false;
+  const attempt = (nodeId: number): Promise<void> => {
+    wasTried = true;
+    return change(nodeId);
+  };
+  const outcome = await orFailure(atCoordinator(cluster, kind, key, attempt));
+  if (outcome instanceof AdminError) throw wasTried ? withDoubt(outcome) : outcome;
 }
 
 const KEY_TYPES = { group: 0, transaction: 1 } as const;

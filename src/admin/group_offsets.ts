@@ -5,7 +5,7 @@ import { offsetDeleteRequest, offsetDeleteResponse } from '../protocol/schema/47
 import { array, bigInt64, int16, int32, message, string } from '../protocol/schema_language.ts';
 import { accepted, AdminError, rejectionOf } from './admin_error.ts';
 import type { ClusterClient } from './cluster_client.ts';
-import { atCoordinator } from './coordinators.ts';
+import { atCoordinator, changeAtCoordinator } from './coordinators.ts';
 import { stillInUse } from './groups.ts';
 import { byTopic, checkedName, checkSameTopic, comparePartitions, existingTopics } from './partitions.ts';
 import type { GroupOffsets } from './shapes/groups.ts';
@@ -54,7 +54,7 @@ export async function setOffsets(cluster: ClusterClient, { id, offsets }: GroupO
   }));
   for (const { name } of topics) checkedName(name);
   const planned = new Map(offsets.filter(({ topicId }) => topicId).map(({ topic, topicId }) => [topic, topicId]));
-  await atCoordinator(cluster, 'group', id, async (nodeId) => {
+  await changeAtCoordinator(cluster, 'group', id, async (nodeId) => {
     for (const now of await existingTopics(cluster, [...planned.keys()])) checkSameTopic(now, planned.get(now.name));
     checkPartitions(id, await cluster.ask(nodeId, OFFSET_COMMIT, { groupId: id, memberId: '', topics }));
   });
@@ -68,12 +68,12 @@ export function deleteOffsets(
   partitions: readonly TopicPartition[],
 ): Promise<void> {
   const topics = byTopic(partitions, ({ partition }) => ({ partitionIndex: partition }));
-  return atCoordinator(cluster, 'group', id, async (nodeId) => {
+  return changeAtCoordinator(cluster, 'group', id, async (nodeId) => {
     checkPartitions(id, accepted(await cluster.ask(nodeId, OFFSET_DELETE, { groupId: id, topics }), `group ${id}`));
   });
 }
 
-/** Throws the first error of a change, and says how much of it has taken effect. */
+/** Throws the first error of a change, and says how much of it has taken effect if that is known. */
 function checkPartitions(
   id: string,
   { topics }: { topics: { name: string; partitions: { partitionIndex: number; errorCode: number }[] }[] },
@@ -83,6 +83,8 @@ function checkPartitions(
   const [first] = failed;
   if (first === undefined) return;
   if (first.errorCode === ErrorCode.UNKNOWN_MEMBER_ID) throw stillInUse(id);
+  const doubt = failed.map((one) => rejectionOf(one, `group ${id}`)).find(({ kind }) => kind === 'unavailable');
+  if (doubt !== undefined) throw doubt;
   const changed = `${results.length - failed.length} of ${results.length} offsets of group ${id} were changed`;
   throw rejectionOf(first, `${changed}; ${first.name}-${first.partitionIndex}`, 'Read');
 }

@@ -1,11 +1,12 @@
 import { ErrorCode } from '../protocol/errors.ts';
 import { deleteGroupsRequest, deleteGroupsResponse } from '../protocol/schema/42_delete_groups.ts';
-import { accepted, AdminError } from './admin_error.ts';
+import { AdminError, rejectionOf } from './admin_error.ts';
 import { gatherFromBrokers } from './brokers.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { atCoordinator } from './coordinators.ts';
 import { describeGroups, listGroupsAt, withoutMembers, type DescribedGroup } from './group_members.ts';
 import { wholePage } from './lists.ts';
+import { withDoubt } from './lost_response.ts';
 import type { Page } from './shapes/common.ts';
 import type { ListedGroup } from './shapes/groups.ts';
 
@@ -41,7 +42,7 @@ export async function deleteGroup(cluster: ClusterClient, id: string): Promise<{
   const { coordinator } = await existingGroup(cluster, id);
   const result = (await cluster.ask(coordinator, DELETE_GROUPS, { groupsNames: [id] })).results[0]!;
   if (result.errorCode === ErrorCode.NON_EMPTY_GROUP) throw stillInUse(id);
-  accepted(result, `group ${id}`, 'Delete');
+  if (result.errorCode !== ErrorCode.NONE) throw withDoubt(rejectionOf(result, `group ${id}`, 'Delete'));
   return { id };
 }
 

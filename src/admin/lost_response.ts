@@ -1,5 +1,6 @@
 import type { PeerFailure } from '../client/peer_request.ts';
 import { ApiKey } from '../protocol/api_keys.ts';
+import { AdminError } from './admin_error.ts';
 
 /**
  * Returns what to add to the reason why a request has got no response. While there is no active controller, a sound broker
@@ -10,9 +11,16 @@ export function lostResponseAdvice(apiKey: ApiKey, { cause }: PeerFailure): stri
   const isChange = CHANGES_BY_CONTROLLER.has(apiKey);
   const mayLackController = cause === 'silence' && (isChange || QUESTIONS_TO_CONTROLLER.has(apiKey));
   const reason = mayLackController ? ', perhaps because the cluster has no active controller' : '';
-  return isChange || CHANGES_BY_BROKER.has(apiKey) ? `${reason}; the change may still take effect` : reason;
+  return isChange || CHANGES_BY_BROKER.has(apiKey) ? reason + DOUBT : reason;
 }
 
+/** Returns the failure of a change that was sent. A broker that gives up waiting for its followers keeps what it has written. */
+export function withDoubt(error: AdminError): AdminError {
+  const { kind, message, errorCode } = error;
+  return kind !== 'unavailable' || message.endsWith(DOUBT) ? error : new AdminError(kind, message + DOUBT, errorCode);
+}
+
+const DOUBT = '; the change may still take effect';
 const QUESTIONS_TO_CONTROLLER = new Set<ApiKey>([ApiKey.DescribeQuorum, ApiKey.ListPartitionReassignments]);
 const CHANGES_BY_BROKER = new Set<ApiKey>([
   ApiKey.DeleteRecords,

@@ -3,6 +3,7 @@ import { ErrorCode } from '../protocol/errors.ts';
 import { AdminError, orFailure, rejectionOf } from './admin_error.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { topicConfigs } from './configs.ts';
+import { withDoubt } from './lost_response.ts';
 import { listOffsets, offsetsAt } from './offsets.ts';
 import { checkSameTopic, chosenPartitions, existingTopics, partitionsOf, partitionsText } from './partitions.ts';
 import type { DeletedRecords, RecordDeletion, TopicPartition } from './shapes/topics.ts';
@@ -81,7 +82,7 @@ export async function deleteRecords(
         errorCode === ErrorCode.POLICY_VIOLATION ? 'its cleanup.policy does not include delete' : null;
       errors.set(
         partitionIndex,
-        rejectionOf({ errorCode, errorMessage }, `${topic}-${partitionIndex}`, 'Delete').message,
+        withDoubt(rejectionOf({ errorCode, errorMessage }, `${topic}-${partitionIndex}`, 'Delete')).message,
       );
     }
   });

@@ -1,11 +1,33 @@
-import { deepEqual } from 'node:assert/strict';
+import { deepEqual, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ClusterClient } from '../../src/admin/cluster_client.ts';
-import { fetchOffsets } from '../../src/admin/group_offsets.ts';
+import { fetchOffsets, setOffsets } from '../../src/admin/group_offsets.ts';
 import { ByteReader } from '../../src/base/bytes.ts';
 import { codecOf } from '../../src/protocol/codec.ts';
+import { ErrorCode } from '../../src/protocol/errors.ts';
 import type { Message } from '../../src/protocol/schema_language.ts';
 import { commandPorts } from '../../src/tools/common/command_ports.ts';
+
+test('a commit that has timed out stays in doubt, even if its coordinator is gone afterwards', async () => {
+  const errorCode = ErrorCode.COORDINATOR_NOT_AVAILABLE;
+  const commit = (...lookups: number[]) => {
+    const cluster = {
+      retrying: (work: () => Promise<void>) => work().catch(work),
+      learn() {},
+      metadata: () => ({ topics: [] }),
+      askAny: () => ({ coordinators: [{ errorCode: lookups.shift() }] }),
+      ask: () => ({ topics: [{ name: 't', partitions: [{ partitionIndex: 0, errorCode }] }] }),
+    };
+    return setOffsets(cluster as unknown as ClusterClient, {
+      id: 'g',
+      offsets: [{ topic: 't', partition: 0, offset: 1 }],
+    });
+  };
+  const message = /^group g: .*; the change may still take effect$/;
+  await rejects(commit(ErrorCode.NONE, ErrorCode.NONE), { message });
+  await rejects(commit(ErrorCode.NONE, errorCode), { message });
+  await rejects(commit(errorCode, errorCode), /NOT_AVAILABLE\)$/);
+});
 
 test('an offset of 2^63 - 1, which Apache Kafka can return, keeps every digit', async () => {
   // Version 9, with group g, topic t and partition 3.
