@@ -1,7 +1,8 @@
+import { ApiKey } from '../protocol/api_keys.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import { listOffsetsRequest, listOffsetsResponse } from '../protocol/schema/02_list_offsets.ts';
 import type { MetadataResponse } from '../protocol/schema/03_metadata.ts';
-import { AdminError, rejectionOf } from './admin_error.ts';
+import { AdminError, rejectionOf, type FailureKind } from './admin_error.ts';
 import { distinctNodes } from './brokers.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { byTopic, known, partitionName } from './partitions.ts';
@@ -57,23 +58,11 @@ export async function listOffsets(
 
   const led = Map.groupBy(leaders.keys(), (one) => leaders.get(one)!);
   led.delete(NO_LEADER);
-  const timestamp = typeof point === 'number' ? BigInt(Math.max(0, Math.ceil(point))) : TIMESTAMPS[point];
   const gathered = await cluster.gather(led.keys(), async (nodeId) => {
-    const response = await cluster.ask(nodeId, LIST_OFFSETS, {
-      replicaId: -1,
-      isolationLevel: point === 'stable' ? 1 : 0,
-      topics: byTopic(led.get(nodeId)!, ({ partition }) => ({ partitionIndex: partition, timestamp })),
-      timeoutMs: cluster.options.requestTimeoutMs,
-    });
-    for (const { name, partitions: answers } of response.topics) {
-      for (const answer of answers) {
-        const one = listed.get(`${name}-${answer.partitionIndex}`)!;
-        if (answer.errorCode === ErrorCode.NONE) {
-          [one.offset, one.timestampMs] = [known(answer.offset), known(answer.timestamp)];
-        } else one.error = leaderRejection(answer.errorCode, one);
-        if (one.error?.kind === 'unavailable') missing.push({ nodeId, why: one.error.message });
-      }
-    }
+    const asked = led.get(nodeId)!;
+    await askLeader(cluster, nodeId, asked, point);
+    if (typeof point === 'number') await checkUnfound(cluster, nodeId, asked.filter(isUnfound), point);
+    for (const { error } of asked) if (error?.kind === 'unavailable') missing.push({ nodeId, why: error.message });
   });
   for (const { nodeId, why } of gathered.missing) {
     const error = new AdminError('unavailable', why);
@@ -100,6 +89,70 @@ export function offsetsAt(
   });
 }
 
+/** Writes the leader's answers into `partitions`, and returns them. `newest` is the record with the largest timestamp. */
+async function askLeader(
+  cluster: ClusterClient,
+  nodeId: number,
+  partitions: readonly ListedOffset[],
+  point: OffsetPoint | 'newest',
+): Promise<readonly ListedOffset[]> {
+  const timestamp = typeof point === 'number' ? BigInt(Math.max(0, Math.ceil(point))) : TIMESTAMPS[point];
+  const response = await cluster.ask(nodeId, LIST_OFFSETS, {
+    replicaId: -1,
+    isolationLevel: point === 'stable' ? 1 : 0,
+    topics: byTopic(partitions, ({ partition }) => ({ partitionIndex: partition, timestamp })),
+    timeoutMs: cluster.options.requestTimeoutMs,
+  });
+  const asked = new Map(partitions.map((one) => [partitionName(one), one]));
+  for (const { name, partitions: answers } of response.topics) {
+    for (const answer of answers) {
+      const one = asked.get(`${name}-${answer.partitionIndex}`)!;
+      if (answer.errorCode === ErrorCode.NONE) {
+        [one.offset, one.timestampMs] = [known(answer.offset), known(answer.timestamp)];
+      } else one.error = leaderRejection(answer.errorCode, one);
+    }
+  }
+  return partitions;
+}
+
+/**
+ * Gives an error to the partitions that may have records of this time, although their leader has found none. Apache Kafka
+ * searches only the first segment that had such a record, even if that record has been deleted since.
+ */
+async function checkUnfound(
+  cluster: ClusterClient,
+  nodeId: number,
+  partitions: readonly ListedOffset[],
+  timeMs: number,
+): Promise<void> {
+  if (partitions.length === 0) return;
+  const served = await cluster.versionsOf(nodeId);
+  if (served.isMillrace || served.highest(ApiKey.ListOffsets, NEWEST_FROM) === null) return;
+  const askFor = (point: OffsetPoint | 'newest') => askLeader(cluster, nodeId, structuredClone(partitions), point);
+  const [starts, ends, newests] = await Promise.all([askFor('earliest'), askFor('latest'), askFor('newest')]);
+  // The newest record may have arrived after the first search.
+  await askLeader(cluster, nodeId, partitions, timeMs);
+  const isPast = timeMs <= cluster.options.clock.wallMs();
+  for (const [at, one] of partitions.entries()) {
+    const [start, end, newest] = [starts[at]!, ends[at]!, newests[at]!];
+    if (isUnfound(one)) one.error = start.error ?? end.error ?? newest.error;
+    if (!isUnfound(one) || start.offset === end.offset) continue;
+    const failure = (kind: FailureKind, why: string): AdminError =>
+      new AdminError(
+        kind,
+        `${partitionName(one)}: broker ${nodeId} finds no record that new, ${why}; use an offset instead`,
+      );
+    if (newest.timestampMs !== null && newest.timestampMs >= timeMs) {
+      one.error = failure('conflict', `although offset ${newest.offset} is, so its search by time is unreliable`);
+    } else if (newest.offset === null && start.offset! > 0 && isPast) {
+      // A leader withholds its newest record until the followers have it.
+      one.error = failure('unavailable', 'but does not tell the time of its newest one');
+    }
+  }
+}
+
+const isUnfound = ({ offset, error }: ListedOffset): boolean => offset === null && error === null;
+
 /** A leader may learn of a new partition later than the broker that has named it. */
 function leaderRejection(errorCode: number, partition: TopicPartition): AdminError {
   const error = rejectionOf({ errorCode }, partitionName(partition));
@@ -107,5 +160,7 @@ function leaderRejection(errorCode: number, partition: TopicPartition): AdminErr
 }
 
 const LIST_OFFSETS = { request: listOffsetsRequest, response: listOffsetsResponse };
-const TIMESTAMPS = { earliest: -2n, latest: -1n, stable: -1n };
+const TIMESTAMPS = { earliest: -2n, latest: -1n, stable: -1n, newest: -3n };
+/** The version of KIP-734. */
+const NEWEST_FROM = 7;
 const NO_LEADER = -1;

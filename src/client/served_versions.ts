@@ -21,6 +21,11 @@ export class ServedVersions {
     this.#role = role;
   }
 
+  /** Whether the server lists one of Millrace's own APIs. Only a `node` can rely on that. */
+  get isMillrace(): boolean {
+    return [...this.#listed.keys()].some(isOwnApi);
+  }
+
   /** Whether the server says that it knows this API. */
   lists(apiKey: ApiKey): boolean {
     return this.#listed.has(apiKey);
