@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { coversAddress } from '../../admin/acl_hosts.ts';
 import { CLUSTER_RESOURCE, OPERATIONS } from '../../admin/acl_words.ts';
 import { aclKey } from '../../admin/acls.ts';
 import { AdminError } from '../../admin/admin_error.ts';
@@ -63,14 +64,14 @@ export function aclsOf(choice: AclChoice): Acl[] {
   return wholePage(acls, aclKey).items;
 }
 
-/** Returns the ACLs that bear on the choice, also through a wildcard, a prefix or the operation `all`. */
+/** Returns the ACLs that bear on the choice, also through a wildcard, a prefix, a network or an implied operation. */
 export function bearingOn(acls: readonly Acl[], choice: AclChoice): Acl[] {
   const resources = resourcesOf(choice);
   return acls.filter(
     (acl) =>
       (admits(choice.principal, acl.principal) || acl.principal === 'User:*') &&
-      (admits(choice.host, acl.host) || acl.host === '*') &&
-      (admits(choice.operation, acl.operation) || acl.operation === 'all') &&
+      (choice.host?.some((address) => coversAddress(acl, address)) ?? true) &&
+      (choice.operation?.some((operation) => coversOperation(acl, operation)) ?? true) &&
       (!choice.deny || acl.permission === 'deny') &&
       (!choice.prefixed || acl.pattern === 'prefixed') &&
       (resources.length === 0 || resources.some((resource) => covers(acl, resource))),
@@ -130,6 +131,11 @@ function covers(acl: Acl, { resourceType, resourceName }: Resource): boolean {
     : [resourceName, '*'].includes(acl.resourceName);
 }
 
+function coversOperation({ operation, permission }: Acl, wanted: Acl['operation']): boolean {
+  if (operation === wanted || operation === 'all') return true;
+  return permission === 'allow' && (IMPLIED_BY[wanted]?.includes(operation) ?? false);
+}
+
 function principals(text: string, before: readonly string[] = []): string[] {
   return [...before, text.includes(':') ? text : `User:${text}`];
 }
@@ -147,6 +153,11 @@ function refuse(why: string): never {
 
 const admits = (chosen: readonly string[] | undefined, value: string): boolean => chosen?.includes(value) ?? true;
 const resourceKey = (one: Resource): string => `${one.resourceType} ${one.pattern} ${one.resourceName}`;
+
+const IMPLIED_BY: Partial<Record<Acl['operation'], Acl['operation'][]>> = {
+  describe: ['read', 'write', 'delete', 'alter'],
+  'describe-configs': ['alter-configs'],
+};
 
 type Role = Partial<Record<Acl['resourceType'], Acl['operation'][]>>;
 const OF_PRODUCERS: Role = { topic: ['write', 'describe', 'create'], 'transactional-id': ['write', 'describe'] };

@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import { aclWarnings } from '../../admin/access_warnings.ts';
+import { foreignHostWarnings } from '../../admin/acl_hosts.ts';
 import { createAcls, deleteAcls, listAcls } from '../../admin/acls.ts';
 import { AdminError } from '../../admin/admin_error.ts';
 import type { Acl } from '../../admin/shapes/acls.ts';
@@ -30,11 +31,13 @@ export function addAclVerbs(noun: Command, context: CommandContext): void {
   const create = noun.command('create').description('allow or deny operations').addHelpText('after', CREATE_HELP);
   addClientOptions(addRoles(addAclChoice(create))).action((options: Options) =>
     withCluster(options, context, async (cluster) => {
-      const { acls } = await createAcls(cluster, aclsOf(options));
+      const acls = aclsOf(options);
+      const ofHosts = await foreignHostWarnings(cluster, acls);
+      await createAcls(cluster, acls);
       return {
         text: `${listing(acls, COLUMNS, '')}Created ${countText(acls.length, 'ACL')}.\n`,
         facts: { acls },
-        warnings: [...new Set(acls.flatMap(aclWarnings))],
+        warnings: [...new Set(acls.flatMap(aclWarnings).concat(ofHosts))],
       };
     }),
   );

@@ -1,0 +1,25 @@
+import { hostCovers, parseNetwork } from '../security/authorizer/hosts.ts';
+import type { ClusterClient } from './cluster_client.ts';
+import type { Acl } from './shapes/acls.ts';
+
+/** Whether the host of an ACL covers an address, as Millrace decides it. */
+export function coversAddress({ host }: Acl, address: string): boolean {
+  return hostCovers(host, address, parseNetwork(address)?.octets ?? []);
+}
+
+/** Says which hosts will cover nobody if the broker is Apache Kafka, which compares them as text. */
+export async function foreignHostWarnings(cluster: ClusterClient, acls: readonly Acl[]): Promise<string[]> {
+  const warnings = acls.flatMap(({ host }) => {
+    const octets = parseNetwork(host)?.octets;
+    if (octets === undefined) return [];
+    if (host.includes('/')) return `the network ${host} matches no client of Apache Kafka before 4.4`;
+    const text = javaText(octets);
+    return host.split('%')[0] === text ? [] : `the host ${host} matches no client of Apache Kafka; write it as ${text}`;
+  });
+  return warnings.length === 0 || (await cluster.versionsOf(await cluster.anyBroker())).isMillrace ? [] : warnings;
+}
+
+function javaText(octets: readonly number[]): string {
+  if (octets.length === 4) return octets.join('.');
+  return Array.from({ length: 8 }, (_, at) => (256 * octets[2 * at]! + octets[2 * at + 1]!).toString(16)).join(':');
+}
