@@ -87,7 +87,12 @@ export function addDelete(noun: Command, context: CommandContext): void {
       }
       let effect = '';
       for (const id of ids) {
-        if ((await existingGroup(cluster, id)).members.length > 0) throw stillInUse(id);
+        const { type, members } = await existingGroup(cluster, id);
+        if (members.length > 0) throw stillInUse(id);
+        if (type === 'share') {
+          effect += `Group ${visibleText(id)} is a share group, whose offsets this command cannot show.\n`;
+          continue;
+        }
         effect += `Group ${visibleText(id)} has ${countText((await committedOffsets(cluster, id)).length, 'offset')}.\n`;
       }
       await session.confirm(`Delete ${countText(ids.length, 'group')} with all offsets?`, effect);

@@ -38,7 +38,7 @@ export function groupText(group: GroupDetail): string {
   const partitions = listing(
     group.partitions,
     [...PARTITION_COLUMNS, ['member', ({ memberId }) => memberId]],
-    NO_OFFSETS,
+    group.type === 'share' ? 'The offsets of a share group are not shown.' : NO_OFFSETS,
   );
   const members = group.members.length === 0 ? '' : membersText(group);
   const topology = listing(group.subtopologies, SUBTOPOLOGY_COLUMNS, '');

@@ -85,7 +85,8 @@ function inTopic(group: GroupDetail, topic: string): GroupDetail {
 }
 
 /** Returns why the lag may be higher than it seems. A partition without records needs no offset. */
-function doubtsAbout({ id, partitions }: GroupDetail, isNamed: boolean): string[] {
+function doubtsAbout({ id, type, partitions }: GroupDetail, isNamed: boolean): string[] {
+  if (type === 'share') return [`the lag of group ${id} is not known, because it is a share group`];
   if (isNamed && partitions.length === 0) return [`the lag of group ${id} is not known, because it has no offsets`];
   const unknown = partitions.find(
     ({ lagRecords, startOffset, endOffset }) =>
