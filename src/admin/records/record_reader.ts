@@ -19,7 +19,7 @@ export interface ReaderOptions {
   readonly followsNewPartitions?: boolean;
   /** Ends the reading. */
   readonly signal?: AbortSignal;
-  /** Is told of records that were deleted before they were read, or lost afterwards. */
+  /** Is told of records that were deleted before they were read, were lost afterwards, or are withheld. */
   readonly warn?: (sentence: string) => void;
   /** Is told before the reader waits out a throttle time. It can throw to end the reading. */
   readonly throttled?: (throttleMs: number) => void;
@@ -47,6 +47,8 @@ export class RecordReader implements Disposable {
   /** The ranges that have got records from this reader. */
   readonly #begun = new Set<ReadRange>();
   readonly #ready: FetchedRecords[] = [];
+  /** By leader: the responses in a row that a quota has left empty. */
+  readonly #withheld = new Map<number, number>();
   #metadataDueMs = -Infinity;
   #failure: Error | null = null;
   #wake = (): void => {};
@@ -143,12 +145,23 @@ export class RecordReader implements Disposable {
       }
     }
     this.#wake();
+    if (throttleTimeMs > 0 && responses.length === 0) this.#noteWithheld(leaderId);
+    else this.#withheld.delete(leaderId);
     if (throttleTimeMs > 0) {
       this.#options.throttled?.(throttleTimeMs);
       await this.#cluster.pause(throttleTimeMs);
     }
     if (outOfRange.length > 0) await this.#skipDeleted(outOfRange);
     if (rejection !== undefined) throw rejection;
+  }
+
+  /** Apache Kafka drops a response that exceeds the quota of its whole window, however long the client has waited. */
+  #noteWithheld(leaderId: number): void {
+    const count = (this.#withheld.get(leaderId) ?? 0) + 1;
+    this.#withheld.set(leaderId, count);
+    if (count !== WITHHELD_UNTIL_WARNING) return;
+    const advice = 'if that lasts, the next batch is too large for it, so raise consumer_byte_rate';
+    this.#options.warn?.(`broker ${leaderId} withholds records because of a quota; ${advice}`);
   }
 
   #ask(leaderId: number, ranges: readonly ReadRange[]): Promise<FetchResponse> {
@@ -214,4 +227,5 @@ const WAIT_MS = 500;
 /** A full response takes longer than the usual request timeout over a slow link. */
 const TRANSFER_MS = 10_000;
 const METADATA_AGE_MS_MAX = 10_000;
+const WITHHELD_UNTIL_WARNING = 3;
 const RETRY_MS = 100;

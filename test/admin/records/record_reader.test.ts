@@ -1,0 +1,29 @@
+import { equal, match } from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ClusterClient } from '../../../src/admin/cluster_client.ts';
+import { RecordReader } from '../../../src/admin/records/record_reader.ts';
+
+test('warns once if a quota leaves one response after another empty', async () => {
+  const end = new AbortController();
+  let fetches = 0;
+  const fork = {
+    options: { clock: { monotonicMs: () => 0 } },
+    retrying: (work: () => unknown) => work(),
+    metadata: () => ({ topics: [{ name: 't', errorCode: 0, partitions: [{ partitionIndex: 0, leaderId: 1 }] }] }),
+    ask() {
+      if (++fetches === 10) end.abort();
+      return { errorCode: 0, throttleTimeMs: 9000, responses: [] };
+    },
+    pause() {},
+    [Symbol.dispose]() {},
+  };
+  const warnings: string[] = [];
+  using reader = new RecordReader(
+    { fork: () => fork } as unknown as ClusterClient,
+    [{ topic: 't', partition: 0, offset: 0, endOffset: 1 }],
+    { signal: end.signal, warn: (sentence) => void warnings.push(sentence) },
+  );
+  await Array.fromAsync(reader);
+  equal(warnings.length, 1);
+  match(warnings[0]!, /raise consumer_byte_rate/);
+});
