@@ -13,7 +13,10 @@ export async function planReset(cluster: ClusterClient, { id, to, topics }: Rese
   const own = await committedOffsets(cluster, id);
   const sourceId = to.kind === 'group' ? to.id : id;
   const source = sourceId === id ? own : await committedOffsets(cluster, sourceId);
-  const partitions = topics === undefined ? source : await partitionsOfChoices(cluster, topics);
+  // A partition that is left without an offset follows `auto.offset.reset`, which would skip the records of a replay.
+  const takesWholeTopics = source.length > 0 && ['earliest', 'latest', 'time'].includes(to.kind);
+  const choices = topics ?? (takesWholeTopics ? source.map(({ topic }) => ({ topic })) : undefined);
+  const partitions = choices === undefined ? source : await partitionsOfChoices(cluster, choices);
   if (partitions.length === 0) {
     const advice = to.kind === 'group' || to.kind === 'shift' ? '' : '; name the topics in which to set them';
     throw new AdminError('not-found', `group ${sourceId} has no offsets${advice}`);

@@ -102,7 +102,10 @@ export const resetRequest = v.object({
     v.object({ kind: v.literal('shift'), by: v.pipe(v.number(), v.safeInteger()) }),
     v.object({ kind: v.literal('group'), id: v.string() }),
   ]),
-  /** If left out, the partitions in which the group has offsets, or the group that is copied. */
+  /**
+   * If left out, the partitions in which the group has offsets, or the group that is copied. `earliest`, `latest` and `time`
+   * also take the other partitions of those topics.
+   */
   topics: v.optional(v.array(v.strictObject({ topic: v.string(), partitions: v.optional(v.array(index)) }))),
 });
 export type ResetRequest = v.InferOutput<typeof resetRequest>;

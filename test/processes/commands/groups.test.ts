@@ -115,13 +115,20 @@ describe('groups and transactions', { timeout: 2 * hangLimitMs }, () => {
     equal(await offsetsOf('copy'), '2,2');
   });
 
+  test('a replay covers the partitions in which the group has not committed', async () => {
+    await commit('partial', 'orders', 2n);
+    await user.expect('group reset partial --to-earliest --yes');
+    equal(await offsetsOf('partial'), '0,0');
+    await user.expect('group delete partial --yes');
+  });
+
   test('a reset that is dry, unconfirmed or wrong changes nothing', async () => {
     await commit('kept', 'orders', 2n);
     await user.expect(
       'group reset kept --to-offset 9 --dry-run',
       /orders +0 +2 +6 +6 +4 forward \(9 is beyond the end\)/,
     );
-    await user.refuses('group reset kept --to-earliest', /2 back\n.*add --yes/);
+    await user.refuses('group reset kept --to-earliest', /2 back\n.*first offset\n.*add --yes/);
     await user.refuses('group reset kept -y --to-earliest --to-latest', /exactly one of/);
     await user.refuses('group reset kept -y --to-latest -t orders:0,2', /has no partition 2/);
     await user.refuses('group reset kept -y --shift-by 1 -t orders', /has no offset in orders-1/);
