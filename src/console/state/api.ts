@@ -68,19 +68,20 @@ export function keepSessionKey(key: string): void {
 }
 
 async function call<Data>(path: string, options: RequestInit): Promise<Data> {
+  const doubt = options.method === undefined ? '' : '. Check whether the request took effect before you repeat it';
   const limit = AbortSignal.timeout(RESPONSE_MS_MAX);
   try {
-    const response = await request(path, { ...options, signal: AbortSignal.any([limit, options.signal ?? limit]) });
+    const signal = AbortSignal.any([limit, options.signal ?? limit]);
+    const response = await request(path, { ...options, signal }, doubt);
     return (await response.json()) as Data;
   } catch (error) {
     if (error instanceof ApiError) throw error;
-    const doubt = options.method === undefined ? '' : '. Check whether the request took effect before you repeat it';
     throw new ApiError('disconnected', `The node at ${location.host} does not respond${doubt}`);
   }
 }
 
-/** Returns a successful response with its body unread. */
-async function request(path: string, options: RequestInit): Promise<Response> {
+/** Returns a successful response with its body unread. `doubt` is added if a proxy has got no response from the node. */
+async function request(path: string, options: RequestInit, doubt = ''): Promise<Response> {
   const headers = new Headers(options.body ? { 'Content-Type': 'application/json' } : {});
   const key = stored('session');
   if (key) headers.set('Millrace-Session', key);
@@ -91,6 +92,6 @@ async function request(path: string, options: RequestInit): Promise<Response> {
   const { error } = (await response.json().catch(() => ({}))) as Partial<ApiFailure>;
   throw new ApiError(
     error?.kind ?? 'unavailable',
-    error?.message ?? `${location.host} responds with ${response.status}`,
+    error?.message ?? `${location.host} responds with ${response.status}${response.status >= 500 ? doubt : ''}`,
   );
 }

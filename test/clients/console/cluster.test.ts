@@ -322,6 +322,15 @@ describe('the console of a cluster', { skip }, () => {
     await ui.visit('topic?name=notes&time=1d', 'No records match', 'written later are left out');
   });
 
+  test('a change for which a proxy has stopped waiting is in doubt', async () => {
+    await ui.visit('topic?name=notes');
+    await ui.press('Produce');
+    await ui.page.route('**/records', (route) => route.fulfill({ status: 504 }), { times: 1 });
+    await ui.press('Send');
+    await ui.see('504. Check whether the request took effect');
+    await ui.page.keyboard.press('Escape');
+  });
+
   test('live tabs leave connections for the others', async (t) => {
     const place = 'topic?name=orders&order=live';
     const tabs = await Promise.all([1, 2, 3, 4].map(() => ui.newTab()));
