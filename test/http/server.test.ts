@@ -160,6 +160,9 @@ test('TLS follows its key store, and takes a client certificate as a login witho
   equal((await get(`${url}/events`, { ca })).status, 401);
   const [known, strange] = [await issue(first, 'alice'), await issue(second, 'alice')];
   equal((await get(`${url}/events`, { ca, key: known, cert: known })).status, 200);
+  const proxied = { ca, key: known, cert: known, headers: { 'x-forwarded-for': '127.0.0.9' } };
+  equal((await get(`${url}/events`, proxied)).status, 401);
+  equal((await get(`${url}/metrics`, proxied)).body.includes('orders'), false);
   await rejects(get(`${url}/events`, { ca, key: strange, cert: strange }));
   const plain = await get(`${url.replace('https', 'http')}/livez`);
   deepEqual([plain.status, plain.body], [400, 'this port needs TLS; use https:// instead of http://\n']);

@@ -63,8 +63,13 @@ export class Access {
   }
 }
 
-function hasCredentials({ connection, headers }: Caller): boolean {
-  return headers.authorization !== undefined || connection.peerSubject !== null;
+/** Whether a request brings a login. The certificate of a proxy is none, because it says nothing about the proxy's clients. */
+export function hasCredentials(caller: Caller): boolean {
+  return caller.headers.authorization !== undefined || (caller.connection.peerSubject !== null && !isForwarded(caller));
+}
+
+function isForwarded({ headers }: Caller): boolean {
+  return ['forwarded', 'x-forwarded-for', 'x-real-ip'].some((name) => name in headers);
 }
 
 /**
@@ -72,8 +77,7 @@ function hasCredentials({ connection, headers }: Caller): boolean {
  * name at this machine (DNS rebinding), which shows in the header Host.
  */
 export function isLocal(caller: Caller): boolean {
-  const isForwarded = ['forwarded', 'x-forwarded-for', 'x-real-ip'].some((name) => name in caller.headers);
-  return isLoopback(caller.connection.address) && isFixedName(hostNameOf(caller)) && !isForwarded;
+  return isLoopback(caller.connection.address) && isFixedName(hostNameOf(caller)) && !isForwarded(caller);
 }
 
 /** Returns the header Host without its port, in lower case. */

@@ -3,7 +3,7 @@ import * as v from 'valibot';
 import { sessionLogin, sessionState, type SessionState } from '../../admin/shapes/session.ts';
 import { addressText } from '../../config/address.ts';
 import { ANONYMOUS } from '../../security/session.ts';
-import type { Access } from '../access/access.ts';
+import { hasCredentials, type Access } from '../access/access.ts';
 import type { Login } from '../access/credentials.ts';
 import type { HttpHost } from '../http_part.ts';
 import type { Caller } from '../transport/exchange.ts';
@@ -40,13 +40,9 @@ export class ApiLogins {
   async find(caller: Caller, visitor: Visitor): Promise<Login | null> {
     const isOpen = (): boolean => this.#access.isSecured() === false;
     if (isOpen()) return { principal: ANONYMOUS, expiresWallMs: Infinity, holds: isOpen };
-    const { headers, connection } = caller;
+    const { headers } = caller;
     if (headers[SESSION_HEADER]) return this.sessions.find(caller);
-    // The certificate of a proxy says nothing about its clients.
-    const hasCertificate = connection.peerSubject !== null && !visitor.isProxied;
-    return headers.authorization !== undefined || hasCertificate
-      ? this.#check(headers.authorization, caller, visitor)
-      : null;
+    return hasCredentials(caller) ? this.#check(headers.authorization, caller, visitor) : null;
   }
 
   async respond(caller: Caller, visitor: Visitor): Promise<Response> {

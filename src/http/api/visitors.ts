@@ -13,7 +13,6 @@ export interface Visitor {
   /** IP address. */
   readonly address: string;
   readonly hasTls: boolean;
-  readonly isProxied: boolean;
 }
 
 /** Returns where a request comes from. Throws if the API and the console are not served to there. */
@@ -43,13 +42,13 @@ export function checkOrigin({ headers }: Caller, { hasTls }: Visitor): void {
 function visitorOf({ connection: { address }, headers }: Caller, { http }: NodeConfig): Visitor {
   const octets = parseNetwork(address)?.octets ?? [];
   const isProxied = http.api.proxies.some((proxy) => hostCovers(proxy, address, octets));
-  if (!isProxied) return { address, hasTls: http.tls !== null, isProxied };
+  if (!isProxied) return { address, hasTls: http.tls !== null };
   // A proxy appends its value. Those before it come from the client.
   const last = (name: string): string => (headers[name] ?? '').toString().split(',').at(-1)!.trim();
   // Azure's Application Gateway and IIS add the port.
   const client = parseAddress(last('x-forwarded-for'))?.host ?? last('x-forwarded-for');
   if (isIP(client) !== 0) {
-    return { address: withoutMapping(client), hasTls: last('x-forwarded-proto') === 'https', isProxied };
+    return { address: withoutMapping(client), hasTls: last('x-forwarded-proto') === 'https' };
   }
   throw new HttpError(400, `${address} is in ${PROXIES}, so it must name its client's IP address in X-Forwarded-For`);
 }
