@@ -16,7 +16,7 @@ import {
 } from './partitions.ts';
 import type { MissingNode, Page } from './shapes/common.ts';
 import type { HangingTransaction, Transaction, TransactionStart } from './shapes/transactions.ts';
-import { listTransactions, mayDescribeAllIds } from './transactions.ts';
+import { mayDescribeAllIds, reportedTransactions } from './transactions.ts';
 
 interface HangingSearch {
   readonly topic?: string | undefined;
@@ -142,7 +142,7 @@ async function openIn(
 async function ownersOf(cluster: ClusterClient, open: readonly HangingTransaction[]): Promise<Map<string, string>> {
   if (open.length === 0) return new Map();
   const before = await coordinators(cluster);
-  const { items, missing } = await listTransactions(cluster, [
+  const { items, missing } = await reportedTransactions(cluster, [
     ...new Set(open.map(({ producerId }) => BigInt(producerId))),
   ]);
   const isSettled = !before?.includes(null) && String(before) === String(await coordinators(cluster));

@@ -21,15 +21,21 @@ import { known } from './partitions.ts';
 import type { Page } from './shapes/common.ts';
 import type { Transaction } from './shapes/transactions.ts';
 
+/** Returns the transactional ids that the user may describe, each with its latest transaction. */
+export async function listTransactions(cluster: ClusterClient): Promise<Page<Transaction>> {
+  const { items, missing } = await reportedTransactions(cluster, []);
+  return wholePage(items, ({ id }) => id, missing);
+}
+
 /**
- * Returns the transactional ids that the user may describe, each with its latest transaction.
+ * Returns what each broker reports. An id appears twice while its former coordinator has not heard of the new one.
  *
  * @param producerIdFilters empty for all producers
  */
-export async function listTransactions(
+export async function reportedTransactions(
   cluster: ClusterClient,
-  producerIdFilters: readonly bigint[] = [],
-): Promise<Page<Transaction>> {
+  producerIdFilters: readonly bigint[],
+): Promise<Omit<Page<Transaction>, 'total'>> {
   const { answers, missing } = await gatherFromBrokers(cluster, async (nodeId) => {
     const listed = await cluster.ask(nodeId, LIST_TRANSACTIONS, { stateFilters: [], producerIdFilters });
     const ids = accepted(listed, `the transactions of broker ${nodeId}`).transactionStates.map(
@@ -39,7 +45,7 @@ export async function listTransactions(
     for (const batch of batchesOf(ids)) found.push(...(await describe(cluster, nodeId, batch)));
     return found;
   });
-  return wholePage(answers.flat(), ({ id }) => id, missing);
+  return { items: answers.flat(), missing };
 }
 
 export async function describeTransaction(cluster: ClusterClient, id: string): Promise<Transaction> {

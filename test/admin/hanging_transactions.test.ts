@@ -27,7 +27,9 @@ function clusterOf(
       topics: [{ partitions: [{ leaderId: nodeId === 3 ? followerView : ownView, replicaNodes: [], isrNodes: [] }] }],
     }),
     ListTransactionsRequest: () => ({ transactionStates: known }),
-    DescribeTransactionsRequest: () => ({ transactionStates: [{ errorCode, ...known[0] }] }),
+    DescribeTransactionsRequest: () => ({
+      transactionStates: (known.length > 0 ? known : [{}]).map((one) => ({ errorCode, ...one })),
+    }),
     DescribeProducersRequest: () => {
       const activeProducers = [
         { producerId: 7n, producerEpoch: 3, lastTimestamp: 0, currentTxnStartOffset: starts.shift() },
@@ -91,6 +93,15 @@ test('a transaction hangs if its coordinator is in another one of the same produ
     const { total } = await findHanging(clusterOf(1, [5, 5], ErrorCode.NONE, { known }), { topic: 't' });
     equal(total, hanging, `${transactionState} in epoch ${producerEpoch}`);
   }
+});
+
+test('an outdated report of an id does not hide its open transaction', async () => {
+  const producer = { transactionalId: 'a', producerId: 7n, producerEpoch: 3 };
+  const known = [
+    { ...producer, transactionState: 'Ongoing', topics: [{ topic: 't', partitions: [0] }] },
+    { ...producer, transactionState: 'CompleteCommit', topics: [] },
+  ];
+  equal((await findHanging(clusterOf(1, [5, 5], ErrorCode.NONE, { known }), { topic: 't' })).total, 0);
 });
 
 test('a transaction that ends during the search does not hang', async () => {
