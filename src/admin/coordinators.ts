@@ -2,6 +2,8 @@ import { findCoordinatorRequest, findCoordinatorResponse } from '../protocol/sch
 import { accepted, AdminError, orFailure } from './admin_error.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { withDoubt } from './lost_response.ts';
+import { leaderlessNodes, partitionsOf } from './partitions.ts';
+import type { MissingNode } from './shapes/common.ts';
 import { withinLimit } from './text_limit.ts';
 
 type Coordinated = keyof typeof KEY_TYPES;
@@ -44,5 +46,11 @@ export async function changeAtCoordinator(
   if (outcome instanceof AdminError) throw wasTried ? withDoubt(outcome) : outcome;
 }
 
+/** Names the brokers of coordinators' logs that have no leader. No broker lists what these store, and none reports an error. */
+export async function missingCoordinators(cluster: ClusterClient, kind: Coordinated): Promise<MissingNode[]> {
+  return leaderlessNodes((await cluster.metadata([COORDINATOR_LOGS[kind]])).topics.flatMap(partitionsOf));
+}
+
+export const COORDINATOR_LOGS = { group: '__consumer_offsets', transaction: '__transaction_state' } as const;
 const KEY_TYPES = { group: 0, transaction: 1 } as const;
 const FIND_COORDINATOR = { request: findCoordinatorRequest, response: findCoordinatorResponse, minVersion: 1 };

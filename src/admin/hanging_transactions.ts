@@ -5,11 +5,13 @@ import { describeProducersRequest, describeProducersResponse } from '../protocol
 import { accepted, AdminError } from './admin_error.ts';
 import { distinctNodes } from './brokers.ts';
 import { METADATA, type ClusterClient } from './cluster_client.ts';
+import { COORDINATOR_LOGS } from './coordinators.ts';
 import { batchesOf, wholePage } from './lists.ts';
 import {
   byTopic,
   chosenPartitions,
   existingTopics,
+  leaderlessNodes,
   partitionName,
   partitionsOf,
   type PartitionState,
@@ -101,9 +103,6 @@ async function openIn(
   partitions: readonly PartitionState[],
 ): Promise<{ open: HangingTransaction[]; missing: MissingNode[] }> {
   const led = Map.groupBy(partitions, ({ leader }) => leader);
-  const offline = (led.get(null) ?? []).flatMap((one) =>
-    one.replicas.map((nodeId) => ({ nodeId, why: `${partitionName(one)} has no leader` })),
-  );
   const open: HangingTransaction[] = [];
   const { missing } = await cluster.gather(
     led.keys().filter((leader) => leader !== null),
@@ -135,7 +134,7 @@ async function openIn(
       }
     },
   );
-  return { open, missing: distinctNodes(missing, offline) };
+  return { open, missing: distinctNodes(missing, leaderlessNodes(partitions)) };
 }
 
 /** Returns the transactional ids by `producerKey`. Rejects if a coordinator has not answered, or may have hidden an owner. */
@@ -202,6 +201,6 @@ const producerKey = (one: Pick<HangingTransaction, 'topic' | 'partition' | 'prod
   `${partitionName(one)} ${one.producerId}`;
 const startKey = (one: TransactionStart): string => `${partitionName(one)} ${one.startOffset}`;
 
-const TRANSACTION_LOG = '__transaction_state';
+const TRANSACTION_LOG = COORDINATOR_LOGS.transaction;
 const DESCRIBE_PRODUCERS = { request: describeProducersRequest, response: describeProducersResponse };
 const WRITE_MARKERS = { request: writeTxnMarkersRequest, response: writeTxnMarkersResponse };

@@ -3,6 +3,7 @@ import type { MetadataResponse } from '../protocol/schema/03_metadata.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import { accepted, AdminError } from './admin_error.ts';
 import type { ClusterClient } from './cluster_client.ts';
+import type { MissingNode } from './shapes/common.ts';
 import type { PartitionChoice } from './shapes/reassignments.ts';
 import type { TopicPartition } from './shapes/topics.ts';
 
@@ -86,6 +87,13 @@ export async function partitionsIn(
   if (topic !== undefined) return chosenPartitions(cluster, topic, partition === undefined ? undefined : [partition]);
   if (partition !== undefined) throw new AdminError('invalid', `name the topic of partition ${partition}`);
   return (await existingTopics(cluster, null)).flatMap(partitionsOf);
+}
+
+/** Names the brokers of the partitions that have no leader. */
+export function leaderlessNodes(partitions: readonly PartitionState[]): MissingNode[] {
+  return partitions
+    .filter(({ leader }) => leader === null)
+    .flatMap((one) => one.replicas.map((nodeId) => ({ nodeId, why: `${partitionName(one)} has no leader` })));
 }
 
 /** Returns "a-0", or "7 partitions (a-0, a-1, …)". */

@@ -12,9 +12,9 @@ import {
 } from '../protocol/schema/65_describe_transactions.ts';
 import { listTransactionsRequest, listTransactionsResponse } from '../protocol/schema/66_list_transactions.ts';
 import { accepted, AdminError } from './admin_error.ts';
-import { gatherFromBrokers } from './brokers.ts';
+import { distinctNodes, gatherFromBrokers } from './brokers.ts';
 import type { ClusterClient } from './cluster_client.ts';
-import { atCoordinator } from './coordinators.ts';
+import { atCoordinator, missingCoordinators } from './coordinators.ts';
 import { listFeatures } from './features.ts';
 import { batchesOf, wholePage } from './lists.ts';
 import { known } from './partitions.ts';
@@ -24,7 +24,7 @@ import type { Transaction } from './shapes/transactions.ts';
 /** Returns the transactional ids that the user may describe, each with its latest transaction. */
 export async function listTransactions(cluster: ClusterClient): Promise<Page<Transaction>> {
   const { items, missing } = await reportedTransactions(cluster, []);
-  return wholePage(items, ({ id }) => id, missing);
+  return wholePage(items, ({ id }) => id, distinctNodes(missing, await missingCoordinators(cluster, 'transaction')));
 }
 
 /**
