@@ -112,7 +112,7 @@ export class LogProducers {
     const entry = this.state.get(producerId);
     const isInTransaction = isTransactional(view, batch);
     if (entry === undefined) {
-      if (isInTransaction) return isVerified ? ErrorCode.NONE : ErrorCode.INVALID_TXN_STATE;
+      if (isInTransaction && !isVerified) return ErrorCode.INVALID_TXN_STATE;
       const overtakes = baseSequenceOf(view, batch) > (this.#awaited?.get(producerId) ?? SEQUENCE_MAX);
       return overtakes ? ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER : ErrorCode.NONE;
     }

@@ -271,8 +271,9 @@ export class LeaderPartition implements IsrProposer {
     }
     if (!this.#tools.validation.facts.isTransactional) return producers.check(view, start, false);
     const verdict = this.#transactions.checkBatch(view, start, origin, this.#config.verifiesTransactions);
-    // A log that never held a record has forgotten no producer (KAFKA-15591). Other idempotent producers are spared this
-    // rule, so that they outlive a topic that is created again.
+    // The first leader knows from its guards which batches it has rejected. So producers outlive a topic that is created again.
+    if (this.leaderEpoch === 0 && this.#config.verifiesTransactions) return verdict;
+    // Otherwise the first batch may still come: a log that never held a record has forgotten no producer (KAFKA-15591).
     const overtakes = verdict === ErrorCode.NONE && this.#nextOffset === 0 && baseSequenceOf(view, start) > 0;
     return overtakes ? ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER : verdict;
   }

@@ -190,12 +190,20 @@ test('a transaction that was opened in the last epoch can be ended', () => {
   assert.ok(!scene.isOpen);
 });
 
-test('in a log that never held a record, a transaction begins with sequence 0', () => {
+test('in a log that never held a record, a later leader demands that a transaction begins with sequence 0', () => {
   for (const verifiesTransactions of [true, false]) {
     const scene = new Scene({ verifiesTransactions });
     const outcomes = [1, 0, 1].map((sequence) => scene.send(0, sequence, scene.begin(0, sequence)));
     assert.deepEqual(outcomes, [OUT_OF_ORDER_SEQUENCE_NUMBER, NONE, NONE]);
   }
+});
+
+test('without verification, a batch cannot overtake one whose write has failed', () => {
+  const scene = new Scene({ verifiesTransactions: false });
+  scene.mark(0, 1, { producerId: 99n });
+  scene.machine.storage.faults.arm({ operations: ['write'], after: 0, effect: { kind: 'error', code: 'ENOSPC' } });
+  const outcomes = [0, 1, 0, 1].map((sequence) => scene.send(0, sequence, FROM_CLIENT));
+  assert.deepEqual(outcomes, [ErrorCode.KAFKA_STORAGE_ERROR, OUT_OF_ORDER_SEQUENCE_NUMBER, NONE, NONE]);
 });
 
 test('a batch cannot overtake one whose verification has failed', () => {

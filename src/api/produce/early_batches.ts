@@ -1,30 +1,44 @@
 import { producerIdAt, type ProducerId } from '../../log/producer_id.ts';
 import type { ProduceRequestWalker } from '../../protocol/produce_walker.ts';
-import { baseSequenceOf, PRODUCER_ID_AT, producerEpochOf } from '../../protocol/record_batch.ts';
+import { baseSequenceOf, lastSequenceOf, PRODUCER_ID_AT, producerEpochOf } from '../../protocol/record_batch.ts';
+
+/** The latest rejection of one producer in one partition. */
+interface Rejection {
+  readonly untilMs: number;
+  /** True if the batch with sequence number 0 was rejected, and has not come again. */
+  readonly lacksFirst: boolean;
+  readonly lastSequence: number;
+}
 
 /**
- * Remembers the first batches of idempotent producers that came before their partition was ready on this node.
+ * Remembers the batches of idempotent producers that came before their partition was ready on this node.
  *
  * A log lets an unknown producer begin with any sequence number, because the producer may have expired, or the topic may
  * have been created again. So the next batch on the connection would overtake the rejected one, which could then never be
  * written. Demanding sequence 0 of all unknown producers would stop those that rightly begin elsewhere.
  */
 export class EarlyBatches {
-  /** By producer, the oldest first. */
-  readonly #producers = new Map<ProducerId, { readonly untilMs: number; readonly keys: Set<string> }>();
+  readonly #producers = new Map<ProducerId, Map<string, Rejection>>();
   #keyCount = 0;
   #nextExpiryMs = 0;
 
   /** Takes note that the walker's current batch, which has a whole header, has found no leader. */
   rejected(walker: ProduceRequestWalker, hasTopicIds: boolean, nowMs: number): void {
-    const producerId = producerIdAt(walker.view, walker.recordsStart + PRODUCER_ID_AT);
-    if (producerId === -1 || baseSequenceOf(walker.view, walker.recordsStart) !== 0) return;
+    const { view, recordsStart } = walker;
+    const producerId = producerIdAt(view, recordsStart + PRODUCER_ID_AT);
+    if (producerId === -1) return;
     this.#expire(nowMs);
-    if (this.#keyCount >= KEYS_MAX) return;
-    const entry = this.#producers.get(producerId) ?? { untilMs: nowMs + KEPT_MS, keys: new Set() };
-    this.#producers.set(producerId, entry);
-    this.#keyCount -= entry.keys.size;
-    this.#keyCount += entry.keys.add(keyOf(walker, hasTopicIds)).size;
+    const lacksFirst = baseSequenceOf(view, recordsStart) === 0;
+    const rejections = this.#producers.get(producerId) ?? new Map<string, Rejection>();
+    const key = keyOf(walker, hasTopicIds);
+    const earlier = rejections.get(key);
+    if (earlier === undefined) {
+      // Each change of a leader rejects many later batches. They must leave room for first ones.
+      if (this.#keyCount >= (lacksFirst ? KEYS_MAX : KEYS_MAX / 2)) return;
+      this.#keyCount++;
+    } else if (earlier.lacksFirst && !lacksFirst) return;
+    rejections.set(key, { untilMs: nowMs + KEPT_MS, lacksFirst, lastSequence: lastSequenceOf(view, recordsStart) });
+    this.#producers.set(producerId, rejections);
   }
 
   /**
@@ -32,22 +46,41 @@ export class EarlyBatches {
    * and has not come again.
    */
   precede(walker: ProduceRequestWalker, hasTopicIds: boolean, nowMs: number): boolean {
-    if (this.#keyCount === 0) return false;
-    this.#expire(nowMs);
-    const entry = this.#producers.get(producerIdAt(walker.view, walker.recordsStart + PRODUCER_ID_AT));
-    if (entry === undefined) return false;
+    const rejections = this.#rejectionsOf(walker, nowMs);
+    if (rejections === undefined) return false;
     const key = keyOf(walker, hasTopicIds);
-    if (baseSequenceOf(walker.view, walker.recordsStart) === 0 && entry.keys.delete(key)) this.#keyCount--;
-    return entry.keys.has(key);
+    if (baseSequenceOf(walker.view, walker.recordsStart) === 0 && rejections.delete(key)) this.#keyCount--;
+    return rejections.get(key)?.lacksFirst ?? false;
+  }
+
+  /**
+   * Returns whether the current batch comes right behind a rejected one that was not the producer's first. It must then be
+   * rejected in the same way. If another leader has stored the earlier batch meanwhile, that costs only one retry.
+   */
+  holdBack(walker: ProduceRequestWalker, hasTopicIds: boolean, nowMs: number): boolean {
+    const rejections = this.#rejectionsOf(walker, nowMs);
+    if (rejections === undefined) return false;
+    const key = keyOf(walker, hasTopicIds);
+    const rejection = rejections.get(key);
+    if (rejection === undefined || rejection.lacksFirst) return false;
+    if (baseSequenceOf(walker.view, walker.recordsStart) === rejection.lastSequence + 1) return true;
+    rejections.delete(key);
+    this.#keyCount--;
+    return false;
+  }
+
+  #rejectionsOf(walker: ProduceRequestWalker, nowMs: number): Map<string, Rejection> | undefined {
+    if (this.#keyCount === 0) return undefined;
+    this.#expire(nowMs);
+    return this.#producers.get(producerIdAt(walker.view, walker.recordsStart + PRODUCER_ID_AT));
   }
 
   #expire(nowMs: number): void {
     if (nowMs < this.#nextExpiryMs) return;
     this.#nextExpiryMs = nowMs + KEPT_MS / 5;
-    for (const [producerId, { untilMs, keys }] of this.#producers) {
-      if (untilMs > nowMs) return;
-      this.#producers.delete(producerId);
-      this.#keyCount -= keys.size;
+    for (const [producerId, rejections] of this.#producers) {
+      for (const [key, { untilMs }] of rejections) if (untilMs <= nowMs && rejections.delete(key)) this.#keyCount--;
+      if (rejections.size === 0) this.#producers.delete(producerId);
     }
   }
 }

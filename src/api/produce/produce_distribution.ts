@@ -203,8 +203,8 @@ export class ProduceDistribution implements UnpackingRequest, PausedRequest {
     this.#at = this.#template.partition(walker.partitionIndex);
     this.#origin = FROM_CLIENT;
     const rejection = this.#verification === null ? this.#rejection(request) : this.#rejectionOfVerified(request);
-    if (rejection !== ErrorCode.NONE) {
-      this.#rejectAtOnce(request, rejection);
+    if (rejection !== ErrorCode.NONE || this.#isHeldBack(request)) {
+      this.#rejectAtOnce(request, rejection || ErrorCode.NOT_LEADER_OR_FOLLOWER);
       return true;
     }
     if (this.#origin === FROM_CLIENT && this.#followsEarlyBatch(request)) this.#origin = FROM_EARLY_CLIENT;
@@ -269,6 +269,10 @@ export class ProduceDistribution implements UnpackingRequest, PausedRequest {
 
   #followsEarlyBatch({ apiVersion }: Request): boolean {
     return this.#shared.earlyBatches.precede(this.#walker, apiVersion >= TOPIC_IDS_FROM, this.#host.nowMs);
+  }
+
+  #isHeldBack({ apiVersion }: Request): boolean {
+    return this.#shared.earlyBatches.holdBack(this.#walker, apiVersion >= TOPIC_IDS_FROM, this.#host.nowMs);
   }
 
   #rejectAtOnce(request: Request, errorCode: ErrorCode): void {

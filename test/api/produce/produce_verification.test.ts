@@ -24,6 +24,7 @@ const creation = { request: createTopicsRequest, response: createTopicsResponse,
 const deletion = { request: deleteTopicsRequest, response: deleteTopicsResponse, version: 5 };
 const alteration = { request: incrementalAlterConfigsRequest, response: incrementalAlterConfigsResponse, version: 1 };
 const { NONE, NOT_ENOUGH_REPLICAS, INVALID_TXN_STATE, OUT_OF_ORDER_SEQUENCE_NUMBER } = ErrorCode;
+const NOT_LEADER = ErrorCode.NOT_LEADER_OR_FOLLOWER;
 /** Each of the two shards owns one of them. */
 const BOTH = [0, 1];
 
@@ -371,13 +372,38 @@ for (const isTransactional of [false, true]) {
     scene.create('new');
     scene.world.runFor(100);
     // The log is no longer empty when the producer comes back.
-    assert.deepEqual(send(isTransactional ? 0 : 5, 8), [NONE]);
+    assert.deepEqual(send(5, 8), [NONE]);
     // Another producer goes on from where it was, as after a topic was created again.
     assert.deepEqual(send(5, 9), [NONE]);
     assert.deepEqual([send(1), send(0), send(1)].flat(), [OUT_OF_ORDER_SEQUENCE_NUMBER, NONE, NONE]);
     scene.ask(deletion, { topicNames: ['new'], timeoutMs: 1000 });
     scene.create('new');
     scene.world.runFor(100);
-    assert.deepEqual(send(2), [isTransactional ? OUT_OF_ORDER_SEQUENCE_NUMBER : NONE]);
+    assert.deepEqual(send(2), [NONE]);
   });
+
+  for (const [name, before, after, expected] of [
+    [
+      'a first batch that is rejected twice is not overtaken',
+      [0, 0],
+      [1, 0, 1],
+      [OUT_OF_ORDER_SEQUENCE_NUMBER, NONE, NONE],
+    ],
+    ['a later batch is not overtaken', [5], [6, 7, 5, 6, 7, 8], [NOT_LEADER, NOT_LEADER, NONE, NONE, NONE, NONE]],
+    ['a batch that never comes again costs one retry', [5], [6, 6, 7], [NOT_LEADER, NONE, NONE]],
+  ] as const) {
+    test(`while a topic is created, ${name} (transactional: ${isTransactional})`, (t) => {
+      const scene = new Scene(t);
+      scene.reply = NONE;
+      const send = (sequence: number): number[] =>
+        scene.errorsOf(scene.send(11, [scene.batch(sequence, { isTransactional })], { name: 'new' }));
+      for (const sequence of before) {
+        assert.deepEqual(send(sequence), [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]);
+        scene.world.runFor(3000);
+      }
+      scene.create('new');
+      scene.world.runFor(100);
+      assert.deepEqual(after.flatMap(send), expected);
+    });
+  }
 }

@@ -295,7 +295,7 @@ class Life extends ProcessLife {
     const isVerified = random.chance(0.5);
     const { epoch, baseSequence, records, isTransactional } = attempt;
     const overtakes =
-      !isTransactional &&
+      (!isTransactional || isVerified) &&
       baseSequence > (this.#awaited.get(client.id) ?? Infinity) &&
       !model.producers().has(client.id);
     const expected: Verdict = overtakes
