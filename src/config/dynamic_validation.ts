@@ -42,7 +42,7 @@ export function dynamicConfigsProblem(
 function changeableNames(keys: readonly ConfigKey[]): string | null {
   const others = keys.map(({ name }) => findNodeKey(name.replace(/\.(hours|minutes)$/, '.ms')));
   if (others.some((key) => key === null || key.updateMode === 'read-only')) return null;
-  return `set ${others.map((key) => key!.name).join(', ')} instead`;
+  return `set ${others.map((key) => key!.name).join(', ')} instead, converted to milliseconds`;
 }
 
 /** Returns the definition of a key with the prefix of a listener, under its full name. */
