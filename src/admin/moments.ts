@@ -31,6 +31,12 @@ export function parseMoment(text: string, nowMs: number): number | null {
   return Number.isNaN(momentMs) ? null : Math.max(0, momentMs);
 }
 
+/** Rewrites a date in UTC, so that it means the same on a machine in another time zone. Any other text stays. */
+export function portableMoment(text: string): string {
+  const momentMs = parseDate(text.trim());
+  return Number.isNaN(momentMs) ? text : new Date(momentMs).toISOString().replace('.000', '');
+}
+
 function parseDate(text: string): number {
   const [, day, time = '00:00', zone = ''] = DATE.exec(text.toUpperCase()) ?? [];
   // JavaScript would turn 30 February into a day in March.

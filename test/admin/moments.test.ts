@@ -1,8 +1,13 @@
 import { deepEqual, equal } from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseDuration, parseMoment } from '../../src/admin/moments.ts';
+import { parseDuration, parseMoment, portableMoment } from '../../src/admin/moments.ts';
 
 const NOW = Date.UTC(2026, 2, 1, 12);
+
+test('a date for another machine names its time zone', () => {
+  equal(portableMoment(' 2026-03-01 14:30:00.5'), new Date(2026, 2, 1, 14, 30, 0, 500).toISOString());
+  deepEqual(['2026-03-01 14:30+09:00', '2h ago', ''].map(portableMoment), ['2026-03-01T05:30:00Z', '2h ago', '']);
+});
 
 test('a duration needs a unit', () => {
   deepEqual(['0', '500ms', '1.5s', '1h30m', '3 min 20 s'].map(parseDuration), [0, 500, 1500, 5_400_000, 200_000]);

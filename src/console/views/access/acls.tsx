@@ -79,6 +79,8 @@ function CreateAcl(): VNode {
   const isCluster = form.resourceType === 'cluster';
   // With a pasted space, the ACL would look right and match nothing.
   const typed = Object.fromEntries(Object.entries(form).map(([key, text]) => [key, text.trim()]));
+  // The owner of tokens is a principal. As in the command, a name alone stands for a user.
+  if (form.resourceType === 'user') typed.resourceName = typed.resourceName.replace(/^[^:*]+$/, 'User:$&');
   const acl = (isCluster ? { ...typed, ...CLUSTER_RESOURCE } : typed) as Acl;
   return (
     <Change

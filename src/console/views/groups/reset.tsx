@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
 
+import { portableMoment } from '../../../admin/moments.ts';
 import type { GroupOffsets, ResetPlan, ResetRequest } from '../../../admin/shapes/groups.ts';
 import { countText } from '../../../base/figures.ts';
 import { Change } from '../../parts/change.tsx';
@@ -50,8 +51,9 @@ export function ResetOffsets(given: { id?: string; topic?: string; partition?: n
       to: target(),
       topics: topic ? [{ topic, partitions }] : undefined,
     } satisfies ResetRequest);
+  const values = { ...form, time: portableMoment(form.time) };
   const options = {
-    [kind === 'shift' ? 'shift-by' : `to-${kind}`]: kind === 'earliest' || kind === 'latest' || form[kind],
+    [kind === 'shift' ? 'shift-by' : `to-${kind}`]: kind === 'earliest' || kind === 'latest' || values[kind],
     topic: topic !== '' && (partitions ? `${topic}:${partitions.join()}` : topic),
   };
   const isAsked = given.id === undefined;

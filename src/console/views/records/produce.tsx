@@ -41,7 +41,7 @@ function recordOf(form: typeof BLANK): Omit<NewRecord, 'topic'> {
     headers: linesOf(form.headers).map((line) => {
       const at = line.indexOf('=');
       if (at < 1) throw new Error(`the header "${line}" must be name=value`);
-      return { key: text(line.slice(0, at)), value: text(line.slice(at + 1)) };
+      return { key: text(line.slice(0, at).trim()), value: text(line.slice(at + 1)) };
     }),
   };
 }

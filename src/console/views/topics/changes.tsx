@@ -1,6 +1,7 @@
 /** The dialogs that create, enlarge, empty and delete a topic. */
 import type { VNode } from 'preact';
 
+import { portableMoment } from '../../../admin/moments.ts';
 import type { DeletedRecords, NewTopic, RecordDeletion } from '../../../admin/shapes/topics.ts';
 import { Change, requireAll } from '../../parts/change.tsx';
 import {
@@ -134,7 +135,7 @@ export function DeleteRecords({ name }: { name: string }): VNode {
   const options = {
     partition: partitions?.join(),
     all: form.before === 'end',
-    'before-time': form.before === 'time' && (form.time || 'TIME'),
+    'before-time': form.before === 'time' && (portableMoment(form.time) || 'TIME'),
     'before-offset': form.before === 'offset' && (form.offset || 'OFFSET'),
   };
   return (
