@@ -231,7 +231,7 @@ export class OffsetCommits {
       const knowsEpochs =
         isTransactional || client.apiVersion >= PLAIN.memberEpochsFrom || group.speaksClassic(memberId);
       if (!knowsEpochs && group.members.get(memberId) !== undefined) return ErrorCode.UNSUPPORTED_VERSION;
-      return ownershipError(group, memberId, generation, knownPartitions(request, partitions));
+      return ownershipError(group, memberId, generation, knownPartitions(request, partitions), isTransactional);
     }
     const rejection = group.checkMember(memberId, groupInstanceId);
     if (rejection !== ErrorCode.NONE) return rejection;

@@ -6,22 +6,28 @@ import type { AssignedGroup } from './assigned_group.ts';
 /**
  * A commit can cross the heartbeat that raises the member's epoch. So an older epoch is enough for the partitions that the
  * member has held ever since (KIP-1251).
+ *
+ * A member that is behind its target can lose a partition and keep its epoch, so its transactions are checked too. Its plain commits
+ * are not, because many applications commit all that they have ever read.
  */
 export function ownershipError(
   group: AssignedGroup,
   memberId: string,
   epoch: number,
   partitions: Iterable<readonly [NamedTopic, number]>,
+  isTransactional: boolean,
 ): ErrorCode {
   const errorCode = epochError(group, memberId, epoch);
   const current = group.currentOf(memberId);
-  if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.UNKNOWN_MEMBER_ID || epoch > current.epoch) {
-    return errorCode;
-  }
+  if (errorCode === ErrorCode.UNKNOWN_MEMBER_ID || epoch > current.epoch) return errorCode;
+  const isPresentEpoch = errorCode === ErrorCode.NONE;
+  const isBehind = epoch < group.targetMetadata.assignmentEpoch;
+  if (isPresentEpoch && !(isTransactional && isBehind)) return ErrorCode.NONE;
   for (const [topic, partition] of partitions) {
+    if (isPresentEpoch && !group.isSubscribedTo(topic.name)) continue;
     const key = group.keyOf(topic) ?? '';
     const since = current.assigned.get(key)?.get(partition) ?? current.revoked.get(key)?.get(partition);
-    if (since === undefined || since > epoch) return errorCode;
+    if (since === undefined || since > epoch) return staleError(group, memberId);
   }
   return ErrorCode.NONE;
 }
@@ -29,6 +35,9 @@ export function ownershipError(
 /** Returns NONE if the group has this member, in this epoch. */
 export function epochError(group: AssignedGroup, memberId: string, epoch: number): ErrorCode {
   if (group.members.get(memberId) === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;
-  if (epoch === group.currentOf(memberId).epoch) return ErrorCode.NONE;
+  return epoch === group.currentOf(memberId).epoch ? ErrorCode.NONE : staleError(group, memberId);
+}
+
+function staleError(group: AssignedGroup, memberId: string): ErrorCode {
   return group.speaksClassic(memberId) ? ErrorCode.ILLEGAL_GENERATION : ErrorCode.STALE_MEMBER_EPOCH;
 }

@@ -83,6 +83,22 @@ test('a commit with an older epoch counts for the partitions that the member has
   deepEqual(commit(5), [STALE_MEMBER_EPOCH, STALE_MEMBER_EPOCH]);
 });
 
+test('a transaction cannot commit for a partition that the member has given up within its present epoch', () => {
+  const { groups, a } = revoking();
+  const [epoch, former] = [a.epoch, a.partitions];
+  groups.addTopic('unsubscribed');
+  groups.start('c');
+  groups.start('d');
+  a.beat();
+  deepEqual([a.epoch, a.partitions.length], [epoch, 1]);
+  const commit = (partition: number, more = {}) =>
+    groups.commitInTransaction({ [partition]: 1 }, { memberId: 'a', generationIdOrMemberEpoch: epoch, ...more }).read();
+  const moved = [0, 1, 2, 3].find((one) => !former.includes(one))!;
+  deepEqual(commit(moved), [ErrorCode.ILLEGAL_GENERATION]);
+  for (const partition of former) deepEqual(commit(partition), [NONE]);
+  deepEqual(commit(moved, { topic: 'unsubscribed' }), [NONE]);
+});
+
 test('a static member restarts without a rebalance, even in a full group, once it has said that it is away', () => {
   for (const nextId of ['a', 'successor']) {
     const groups = new ConsumerMachine().configure({ membersMax: 2 });
