@@ -13,11 +13,16 @@ export class ConsumerGroup extends AssignedGroup<ConsumerMember, ConsumerGroupMe
   /** Nothing reads this table, but `replay` needs one for each kind of record. */
   readonly topicList = this.table(TOPIC_LIST);
   /** The topics that each regular expression has matched. */
-  readonly expressions = this.table(EXPRESSION, (_, old, now) => this.#countTopics(old?.topics, now?.topics));
+  readonly expressions = this.table(EXPRESSION, (expression, old, now) => {
+    this.#countTopics(old?.topics, now?.topics);
+    this.#noteMatched(expression, now !== undefined);
+  });
   /** How many members and expressions name each topic. */
   readonly #topics = new Map<string, number>();
   /** The members that have each expression. */
   readonly #subscribers = new Map<string, Set<string>>();
+  /** The expressions of members whose first search has not ended. They may match any topic. */
+  readonly #unmatched = new Set<string>();
   /** How many members ask for each assignor. */
   readonly #votes = new Map<string | null, number>();
   /** How many classic members support each of their protocols. */
@@ -43,7 +48,7 @@ export class ConsumerGroup extends AssignedGroup<ConsumerMember, ConsumerGroupMe
   }
 
   isSubscribedTo(topic: string): boolean {
-    return this.#topics.has(topic);
+    return this.#topics.has(topic) || this.#unmatched.size > 0;
   }
 
   keyOf({ id }: NamedTopic): string {
@@ -96,6 +101,12 @@ export class ConsumerGroup extends AssignedGroup<ConsumerMember, ConsumerGroupMe
     this.#subscribers.get(from)?.delete(id);
     if (this.subscribersOf(from).size === 0) this.#subscribers.delete(from);
     if (to !== '') this.#subscribers.set(to, (this.#subscribers.get(to) ?? new Set<string>()).add(id));
+    for (const expression of [from, to]) this.#noteMatched(expression, this.expressions.get(expression) !== undefined);
+  }
+
+  #noteMatched(expression: string, isMatched: boolean): void {
+    if (isMatched || !this.#subscribers.has(expression)) this.#unmatched.delete(expression);
+    else this.#unmatched.add(expression);
   }
 
   #countTopics(old: readonly string[] = [], now: readonly string[] = []): void {

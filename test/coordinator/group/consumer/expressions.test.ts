@@ -113,6 +113,27 @@ test('among many topics a search takes several turns, and rests before the next'
   deepEqual(a.topics, [TOPIC, 'orders-eu']);
 });
 
+test('no offset expires before the first search for an expression has ended', () => {
+  const groups = withManyTopics(new ConsumerMachine({ retentionMs: 1000, checkIntervalMs: 2000 }));
+  const a = groups.start('a');
+  groups.commit({ 0: 5 }, { memberId: 'a', generationIdOrMemberEpoch: a.epoch });
+  groups.pass(1999);
+  a.leave();
+  groups.isPaused = true;
+  groups.send({ ...JOIN, ...ORDERS });
+  groups.isPaused = false;
+  groups.nowMs++;
+  groups.turn();
+  deepEqual(groups.fetched(), { [`${TOPIC}-0`]: 5 });
+  groups.commit(
+    { 0: 1 },
+    { topic: 'topic-0', memberId: 'a', generationIdOrMemberEpoch: groups.described().members[0]!.memberEpoch },
+  );
+  equal(groups.fetched()!['topic-0-0'], 1);
+  groups.deleteOffsets([0], 'topic-0');
+  equal(groups.fetched()!['topic-0-0'], undefined, 'other topics are not protected afterwards');
+});
+
 test('a search ends with its last subscriber, and gives its memory back', () => {
   const groups = withManyTopics(new ConsumerMachine({ bytesMax: 100_000 }));
   for (let round = 1; round <= 30; round++) {
