@@ -23,7 +23,8 @@ export interface Echo {
 interface Callback {
   readonly endsMs: number;
   readonly reported: readonly Partition[];
-  readonly stamp: string;
+  /** The subscriptions that the member has had during the callback, as stamps. */
+  readonly stamps: string[];
 }
 
 /** A member that the broker assigns. Like Java's client it sends only what has changed, and everything after a failure. */
@@ -63,7 +64,7 @@ export abstract class HeartbeatMember extends Member {
     // A revocation does not wait for a topic that the expression has ceased to match.
     const mayBeSlow = this.#mustReport && this.#revokedMs === null && this.instance.subscription.regex === '';
     if (mayBeSlow && this.random.chance(0.3)) {
-      this.#callback = { endsMs: sentMs + 900, reported, stamp };
+      this.#callback = { endsMs: sentMs + 900, reported, stamps: [stamp] };
       this.#mustReport = false;
     }
     this.#safeUntilMs = this.#revokedMs === null && this.#callback === null ? sentMs + SESSION_MS : 0;
@@ -79,7 +80,9 @@ export abstract class HeartbeatMember extends Member {
     const { world } = this.stage;
     const callback = this.#callback;
     if (callback === null) return;
-    if (world.nowMs < callback.endsMs && callback.stamp === this.stamp) return;
+    if (callback.stamps.at(-1) !== this.stamp) callback.stamps.push(this.stamp);
+    // The coordinator does not remember that a topic was dropped, once the member wants it again.
+    if (world.nowMs < callback.endsMs && callback.stamps.length <= 2) return;
     this.#callback = null;
     this.#mustReport = true;
   }

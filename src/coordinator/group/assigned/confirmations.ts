@@ -8,7 +8,7 @@ import { split } from './reconciliation.ts';
  * No record has this. A new coordinator learns it from the report that a client sends after every failure.
  */
 export class Confirmations {
-  /** By the assigned partitions of a member, so that a revert brings back the former entry. */
+  /** By the assigned or the revoked partitions of a member, so that a revert brings back the former entry. */
   readonly #unconfirmed = new WeakMap<HeldPartitions, HeldPartitions>();
   readonly #asked = new WeakSet<HeldPartitions>();
 
@@ -25,10 +25,10 @@ export class Confirmations {
   }
 
   /** Notes a report, and returns the partitions that are still unconfirmed. */
-  heard(assigned: HeldPartitions, reported: Reported): HeldPartitions {
-    const known = this.#unconfirmed.get(assigned);
+  heard(held: HeldPartitions, reported: Reported): HeldPartitions {
+    const known = this.#unconfirmed.get(held);
     if (reported === null || known?.size === 0) return known ?? NO_PARTITIONS;
-    const open = known ?? assigned;
+    const open = known ?? held;
     // A report can be far longer than the assignment, so only what they share is copied.
     const listed = new Map(Array.from(open.keys(), (key) => [key, new Set<number>()]));
     for (const [key, partitions] of reported) {
@@ -36,22 +36,29 @@ export class Confirmations {
       for (const partition of partitions) if (ofKey?.has(partition) === true) listed.get(key)!.add(partition);
     }
     const { lost } = split(open, (key) => listed.get(key)!);
-    this.#set(assigned, lost);
+    this.#set(held, lost);
     return lost;
   }
 
-  /** Notes that a member that had `before` is given `assigned`. */
-  given(assigned: HeldPartitions, before: HeldPartitions): void {
-    if (assigned === before) return;
-    if (before.size === 0) return this.#set(assigned, assigned);
-    const unconfirmed = this.#unconfirmed.get(before);
-    const { lost } = split(assigned, (key) => ({
-      has: (partition) => before.get(key)?.has(partition) === true && unconfirmed?.get(key)?.has(partition) !== true,
-    }));
-    this.#set(assigned, lost);
+  /** Notes the step of a member from `before` to `now`. */
+  moved(before: CurrentAssignment, now: CurrentAssignment): void {
+    if (now.assigned !== before.assigned) this.#inherit(now.assigned, [before.assigned]);
+    if (now.revoked !== before.revoked) this.#inherit(now.revoked, [before.assigned, before.revoked]);
   }
 
-  #set(assigned: HeldPartitions, unconfirmed: HeldPartitions): void {
-    this.#unconfirmed.set(assigned, unconfirmed.size === 0 ? NO_PARTITIONS : unconfirmed);
+  #inherit(held: HeldPartitions, sources: readonly HeldPartitions[]): void {
+    let open = held;
+    for (const source of sources) {
+      if (source.size === 0) continue;
+      const unconfirmed = this.#unconfirmed.get(source);
+      open = split(open, (key) => ({
+        has: (partition) => source.get(key)?.has(partition) === true && unconfirmed?.get(key)?.has(partition) !== true,
+      })).lost;
+    }
+    this.#set(held, open);
+  }
+
+  #set(held: HeldPartitions, unconfirmed: HeldPartitions): void {
+    this.#unconfirmed.set(held, unconfirmed.size === 0 ? NO_PARTITIONS : unconfirmed);
   }
 }

@@ -13,6 +13,7 @@ import {
   MemberEpoch,
   NO_PARTITIONS,
   partitionsOf,
+  UNASSIGNED,
   type HeldPartitions,
   type Reported,
 } from './assignment.ts';
@@ -138,10 +139,11 @@ export class Members<Member extends AssignedMember, Group extends AssignedGroup<
     isJoining: boolean,
     hasNewSubscription = false,
   ): Rejection | null {
-    const before = isJoining ? NO_PARTITIONS : group.currentOf(memberId).assigned;
-    const unconfirmed = this.confirmations.heard(before, reported);
+    const before = isJoining ? UNASSIGNED : group.currentOf(memberId);
+    const unconfirmed = this.confirmations.heard(before.assigned, reported);
+    this.confirmations.heard(before.revoked, reported);
     const failure = this.#move(group, memberId, reported, unconfirmed, hasNewSubscription);
-    this.confirmations.given(group.currentOf(memberId).assigned, before);
+    this.confirmations.moved(before, group.currentOf(memberId));
     return failure;
   }
 

@@ -19,6 +19,10 @@ export const RELOADED = rejection(
   ErrorCode.COORDINATOR_NOT_AVAILABLE,
   'The group was loaded again. Repeat the heartbeat with all that the member owns.',
 );
+export const DROPPED_UNCONFIRMED = rejection(
+  ErrorCode.FENCED_MEMBER_EPOCH,
+  'The member may still be taking partitions of a topic that it has dropped. It must join again.',
+);
 
 export function lackOfMemory(account: GroupAccount, groupId: string): Rejection {
   account.rejected(groupId);

@@ -8,10 +8,17 @@ import type {
 } from '../../../protocol/schema/68_consumer_group_heartbeat.ts';
 import type { Encodable } from '../../../protocol/schema_language.ts';
 import type { Client } from '../../coordinator_kind.ts';
-import { listedBytes, MemberEpoch, partitionsOf, type Reported } from '../assigned/assignment.ts';
+import {
+  listedBytes,
+  MemberEpoch,
+  partitionsOf,
+  type CurrentAssignment,
+  type Reported,
+} from '../assigned/assignment.ts';
 import { Descriptions, notFound } from '../assigned/descriptions.ts';
 import { rejection, type Rejection } from '../assigned/group_rules.ts';
 import { Members, type MembersOptions } from '../assigned/members.ts';
+import { DROPPED_UNCONFIRMED } from '../assigned/refusals.ts';
 import type { Cause } from '../rebalance_history.ts';
 import { describedConsumers, type DescribedConsumers } from './consumer_description.ts';
 import type { ConsumerGroup } from './consumer_group.ts';
@@ -58,8 +65,9 @@ export class ConsumerGroups {
       settings: (groupId) => options.cluster.consumerSettings(groupId),
       ownSessionMs: (group, memberId) => group.members.get(memberId)?.classicMemberMetadata?.sessionTimeoutMs,
       assign: (group) => consumerTargets(group, options),
-      wants: (group, memberId, topicId) => this.#interest(group, memberId, topicId) !== 'none',
-      isWithheld: (group, memberId, topicId) => this.#interest(group, memberId, topicId) === 'hidden',
+      wants: (group, memberId, topicId) => this.#interest(group, group.members.get(memberId)!, topicId) !== 'none',
+      isWithheld: (group, memberId, topicId) =>
+        this.#interest(group, group.members.get(memberId)!, topicId) === 'hidden',
       membersRemoved: (group, cause) => {
         this.#expressions.removeUnused(group);
         this.#storeHash(group, null);
@@ -155,16 +163,12 @@ export class ConsumerGroups {
     const before = group.currentOf(memberId);
     // The classic protocol has no way to say that a static member is away.
     const mayOust = instanceId !== null && group.speaksClassic(group.idOfInstance(instanceId) ?? memberId);
-    const failure =
-      this.members.admit(group, request, reported, client, mayOust) ??
-      this.step(
-        group,
-        memberId,
-        memberAfter(group.members.get(memberId), request, client),
-        reported,
-        isJoining,
-        client,
-      );
+    const refusal = this.members.admit(group, request, reported, client, mayOust);
+    if (refusal !== null) return refusal;
+    const member = memberAfter(group.members.get(memberId), request, client);
+    const mayBeRepeated = !isJoining && isComplete(request);
+    if (mayBeRepeated && this.#hasDroppedUnconfirmed(group, member, before, reported)) return DROPPED_UNCONFIRMED;
+    const failure = this.step(group, memberId, member, reported, isJoining, client);
     if (failure !== null) return failure;
     const current = group.currentOf(memberId);
     const { epoch, assigned } = current;
@@ -176,6 +180,21 @@ export class ConsumerGroups {
       !mustSend && (isConfirmed || !this.#reminders.isDue(before, current, 2 * heartbeatIntervalMs));
     const assignment = knowsAssignment ? null : { topicPartitions: byTopicId(partitionsOf(assigned)) };
     return success(memberId, epoch, heartbeatIntervalMs, assignment);
+  }
+
+  /**
+   * Whether the member has unconfirmed partitions of a topic that it no longer wants. A report that is repeated after a failure does
+   * not show that they are free. Waiting is no help, because the client may never list them. But it joins again only without them.
+   */
+  #hasDroppedUnconfirmed(
+    group: ConsumerGroup,
+    member: ConsumerMember,
+    { assigned, revoked }: CurrentAssignment,
+    reported: Reported,
+  ): boolean {
+    return [assigned, revoked]
+      .flatMap((held) => [...this.members.confirmations.heard(held, reported).keys()])
+      .some((id) => this.#options.topics.byId(id) !== undefined && this.#interest(group, member, id) === 'none');
   }
 
   #update(group: ConsumerGroup, id: string, old: ConsumerMember | undefined, now: ConsumerMember): Rejection | null {
@@ -211,8 +230,7 @@ export class ConsumerGroups {
   }
 
   /** A topic is `hidden` if the member's expression has matched it for other users, but its own may not describe it. */
-  #interest(group: ConsumerGroup, memberId: string, topicId: string): 'subscribed' | 'hidden' | 'none' {
-    const member = group.members.get(memberId)!;
+  #interest(group: ConsumerGroup, member: ConsumerMember, topicId: string): 'subscribed' | 'hidden' | 'none' {
     const name = this.#options.topics.byId(topicId)?.name;
     if (name === undefined) return 'none';
     if (hasName(member.subscribedTopicNames, name)) return 'subscribed';

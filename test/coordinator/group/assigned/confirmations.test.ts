@@ -79,3 +79,42 @@ test('a member need not confirm a topic that it no longer wants, because its cli
   b.beat();
   equal(b.partitions.length, 4);
 });
+
+/** What a client without a subscription or partitions sends after a failure. */
+const REPEATED = { rebalanceTimeoutMs: JOIN.rebalanceTimeoutMs, subscribedTopicNames: [], topicPartitions: [] };
+
+test('a repeated report does not free a topic that was dropped before it was confirmed, but a new join does', () => {
+  for (const failure of ['with the drop', 'after the drop', 'load']) {
+    const groups = new ConsumerMachine();
+    const [a, b] = [groups.start('a'), groups.start('b')];
+    if (failure !== 'with the drop') a.send({ subscribedTopicNames: [] });
+    if (failure === 'load') groups.reload();
+    equal(a.send(REPEATED).answer!.errorCode, ErrorCode.FENCED_MEMBER_EPOCH, failure);
+    b.beat();
+    deepEqual(b.partitions, []);
+    a.beat({ ...REPEATED, memberEpoch: 0 });
+    b.beat();
+    equal(b.partitions.length, 4);
+  }
+});
+
+test('a repeated report frees a topic that was confirmed before or after it was dropped', () => {
+  for (const isBefore of [true, false]) {
+    const groups = new ConsumerMachine();
+    const [a, b] = [groups.start('a'), groups.start('b')];
+    if (isBefore) a.send({ topicPartitions: a.owned });
+    a.send({ subscribedTopicNames: [] });
+    if (!isBefore) a.send({ topicPartitions: a.owned });
+    a.beat(REPEATED);
+    b.beat();
+    equal(b.partitions.length, 4);
+  }
+});
+
+test('a member need not confirm a deleted topic', () => {
+  const groups = new ConsumerMachine();
+  const a = groups.start('a');
+  groups.deleteTopics(TOPIC);
+  a.beat(REPEATED);
+  deepEqual(a.partitions, []);
+});
