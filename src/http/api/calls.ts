@@ -96,7 +96,7 @@ export class Calls {
       }
       // A slow client holds its response for long, so that is kept outside the heap, and counted.
       const body = quota.charge(() => Buffer.from(`${jsonText(output ?? {})}\n`));
-      if (!isChange) held.push(this.#responses.take(principal, Math.min(body.length, RESPONSE_BYTES_MAX.ofUser)));
+      if (!isChange) caller.whenSent(this.#responses.take(principal, Math.min(body.length, RESPONSE_BYTES_MAX.ofUser)));
       return new Response(body, { headers: { 'content-type': 'application/json' } });
     } finally {
       // Work goes on when its client has gone, so that no change stops halfway. It counts until it is done.

@@ -15,6 +15,8 @@ export interface Caller {
   body(): Promise<Uint8Array>;
   /** Calls back once, when the response is complete or the client has ended its side of the connection. */
   whenOver(listener: () => void): void;
+  /** Calls back once, when the response no longer takes memory. A client that has ended its side can still delay that. */
+  whenSent(listener: () => void): void;
 }
 
 /** Answers a request. `request` has only `url`, `headers.get`, and always the method GET. */
@@ -52,6 +54,18 @@ export async function exchange(
 function callerOf(incoming: IncomingMessage, outgoing: ServerResponse, connection: Connection): Caller {
   const { headers, method = '', url = '', socket } = incoming;
   const path = url.split('?', 1)[0]!;
+  /** Calls back at the first of these events of the socket, or when the response is complete. */
+  const atFirstOf = (events: readonly string[], listener: () => void): void => {
+    if (socket.destroyed) return listener();
+    let isOver = false;
+    const over = (): void => {
+      for (const event of events) socket.off(event, over);
+      if (!isOver) listener();
+      isOver = true;
+    };
+    for (const event of events) socket.on(event, over);
+    outgoing.once('close', over);
+  };
   return {
     connection,
     headers,
@@ -65,17 +79,8 @@ function callerOf(incoming: IncomingMessage, outgoing: ServerResponse, connectio
       for await (const piece of incoming) length += (piece as Buffer).copy(bytes, length);
       return bytes;
     },
-    whenOver(listener) {
-      if (socket.destroyed || socket.readableEnded) return listener();
-      let isOver = false;
-      const over = (): void => {
-        socket.off('end', over).off('close', over);
-        if (!isOver) listener();
-        isOver = true;
-      };
-      socket.on('end', over).on('close', over);
-      outgoing.once('close', over);
-    },
+    whenOver: (listener) => (socket.readableEnded ? listener() : atFirstOf(['end', 'close'], listener)),
+    whenSent: (listener) => atFirstOf(['close'], listener),
   };
 }
 

@@ -1,5 +1,6 @@
 import { deepEqual, doesNotMatch, equal, match, partialDeepStrictEqual } from 'node:assert/strict';
 import { once } from 'node:events';
+import { connect } from 'node:net';
 import { basename } from 'node:path';
 import { test } from 'node:test';
 import { AdminError } from '../../../src/admin/admin_error.ts';
@@ -208,5 +209,25 @@ test('a response counts against its user until it is read', async (t) => {
   const unread = await fetch(`${url}/api/v1/large`);
   deepEqual([await statusOf('GET /things/a'), await statusOf('POST /things/a', {}, {})], [429, 200]);
   await unread.body!.pipeTo(new WritableStream());
+  equal(await statusOf('GET /things/a'), 200);
+});
+
+test('an unread response still counts after its client has ended its own side', async (t) => {
+  const ended = Promise.withResolvers<unknown>();
+  const respond = ({ signal }: { signal: AbortSignal }) => {
+    ended.resolve(once(signal, 'abort'));
+    return Promise.resolve('x'.repeat(RESPONSE_BYTES_MAX.ofUser));
+  };
+  const { url, statusOf } = await smallApi(t, '', {
+    routes: [route({ ...BARE, method: 'GET', path: '/large', respond })],
+  });
+  const socket = connect(Number(new URL(url).port), '127.0.0.1');
+  t.after(() => socket.destroy());
+  socket.write('GET /api/v1/large HTTP/1.1\r\nHost: localhost\r\n\r\n');
+  await once(socket, 'readable');
+  socket.end();
+  await ended.promise;
+  equal(await statusOf('GET /things/a'), 429);
+  await once(socket.resume(), 'close');
   equal(await statusOf('GET /things/a'), 200);
 });
