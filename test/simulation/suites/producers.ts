@@ -366,7 +366,7 @@ class Life extends ProcessLife {
 
   #dropFrom(offset: number): void {
     const { model } = this.#partition;
-    const dropped = model.written.filter(({ baseOffset, baseSequence }) => baseOffset >= offset && baseSequence >= 0);
+    const dropped = model.written.filter((one) => one.kind === 'data').filter(({ baseOffset }) => baseOffset >= offset);
     model.truncate(offset);
     const known = model.producers();
     for (const { producerId: id, baseSequence } of dropped) {
