@@ -23,8 +23,6 @@ export interface Echo {
 interface Callback {
   readonly endsMs: number;
   readonly reported: readonly Partition[];
-  /** The subscriptions that the member has had during the callback, as stamps. */
-  readonly stamps: string[];
 }
 
 /** A member that the broker assigns. Like Java's client it sends only what has changed, and everything after a failure. */
@@ -58,13 +56,14 @@ export abstract class HeartbeatMember extends Member {
     if (this.#callback !== null && owned !== null) this.stage.count('report from before a gain');
     this.#isFull = echo?.errorCode !== ErrorCode.NONE;
     if (echo === null || RETRIABLE.includes(echo.errorCode)) return;
-    if (echo.errorCode !== ErrorCode.NONE) return this.#recover(echo.errorCode, isFull);
+    const resubscribesInCallback = this.#callback !== null && stamp !== this.instance.announced;
+    if (echo.errorCode !== ErrorCode.NONE) return this.#recover(echo.errorCode, isFull || resubscribesInCallback);
     this.instance.announced = stamp;
     this.#follow(echo);
     // A revocation does not wait for a topic that the expression has ceased to match.
     const mayBeSlow = this.#mustReport && this.#revokedMs === null && this.instance.subscription.regex === '';
     if (mayBeSlow && this.random.chance(0.3)) {
-      this.#callback = { endsMs: sentMs + 900, reported, stamps: [stamp] };
+      this.#callback = { endsMs: sentMs + 900, reported };
       this.#mustReport = false;
     }
     this.#safeUntilMs = this.#revokedMs === null && this.#callback === null ? sentMs + SESSION_MS : 0;
@@ -79,10 +78,7 @@ export abstract class HeartbeatMember extends Member {
   #endCallbackIfDue(): void {
     const { world } = this.stage;
     const callback = this.#callback;
-    if (callback === null) return;
-    if (callback.stamps.at(-1) !== this.stamp) callback.stamps.push(this.stamp);
-    // The coordinator does not remember that a topic was dropped, once the member wants it again.
-    if (world.nowMs < callback.endsMs && callback.stamps.length <= 2) return;
+    if (callback === null || world.nowMs < callback.endsMs) return;
     this.#callback = null;
     this.#mustReport = true;
   }
@@ -121,7 +117,7 @@ export abstract class HeartbeatMember extends Member {
     if ((yield* this.commit(partition, epoch)) === ErrorCode.STALE_MEMBER_EPOCH) this.stage.count('late commit fenced');
   }
 
-  #recover(errorCode: number, mayHaveMissed: boolean): void {
+  #recover(errorCode: number, mayBeFenced: boolean): void {
     const event = SETBACKS.get(errorCode);
     if (event === undefined) return this.unexpected(errorCode);
     this.stage.count(event);
@@ -131,7 +127,7 @@ export abstract class HeartbeatMember extends Member {
     // A classic member can take the place of a static one at any time.
     const isSafe =
       world.nowMs < this.#safeUntilMs && this.instance.instanceId === null && !ledger.removed.has(this.memberId);
-    if (errorCode === ErrorCode.FENCED_MEMBER_EPOCH ? !mayHaveMissed : isSafe && !lacksMemory) {
+    if (errorCode === ErrorCode.FENCED_MEMBER_EPOCH ? !mayBeFenced : isSafe && !lacksMemory) {
       world.violate('I17 a member is expelled although it has done its part', `${this.name}: ${event}`);
     }
     this.#safeUntilMs = 0;

@@ -8,13 +8,7 @@ import type {
 } from '../../../protocol/schema/68_consumer_group_heartbeat.ts';
 import type { Encodable } from '../../../protocol/schema_language.ts';
 import type { Client } from '../../coordinator_kind.ts';
-import {
-  listedBytes,
-  MemberEpoch,
-  partitionsOf,
-  type CurrentAssignment,
-  type Reported,
-} from '../assigned/assignment.ts';
+import { listedBytes, MemberEpoch, partitionsOf, type Reported } from '../assigned/assignment.ts';
 import { Descriptions, notFound } from '../assigned/descriptions.ts';
 import { rejection, type Rejection } from '../assigned/group_rules.ts';
 import { Members, type MembersOptions } from '../assigned/members.ts';
@@ -166,8 +160,7 @@ export class ConsumerGroups {
     const refusal = this.members.admit(group, request, reported, client, mayOust);
     if (refusal !== null) return refusal;
     const member = memberAfter(group.members.get(memberId), request, client);
-    const mayBeRepeated = !isJoining && isComplete(request);
-    if (mayBeRepeated && this.#hasDroppedUnconfirmed(group, member, before, reported)) return DROPPED_UNCONFIRMED;
+    if (!isJoining && this.#mayTakeDropped(group, request, member, reported)) return DROPPED_UNCONFIRMED;
     const failure = this.step(group, memberId, member, reported, isJoining, client);
     if (failure !== null) return failure;
     const current = group.currentOf(memberId);
@@ -186,15 +179,16 @@ export class ConsumerGroups {
    * Whether the member has unconfirmed partitions of a topic that it no longer wants. A report that is repeated after a failure does
    * not show that they are free. Waiting is no help, because the client may never list them. But it joins again only without them.
    */
-  #hasDroppedUnconfirmed(
-    group: ConsumerGroup,
-    member: ConsumerMember,
-    { assigned, revoked }: CurrentAssignment,
-    reported: Reported,
-  ): boolean {
+  #mayTakeDropped(group: ConsumerGroup, request: Heartbeat, member: ConsumerMember, reported: Reported): boolean {
+    const { state, assigned, revoked } = group.currentOf(request.memberId);
+    const old = group.members.get(request.memberId)!;
+    // After a further change of its subscription, no record would show that the topic was dropped.
+    const changesAgain = state === 'revoking' && reported === null && !isSameSubscription(old, member);
+    if (!changesAgain && !isComplete(request)) return false;
     return [assigned, revoked]
       .flatMap((held) => [...this.members.confirmations.heard(held, reported).keys()])
-      .some((id) => this.#options.topics.byId(id) !== undefined && this.#interest(group, member, id) === 'none');
+      .filter((id) => this.#options.topics.byId(id) !== undefined)
+      .some((id) => [old, member].some((one) => this.#interest(group, one, id) === 'none'));
   }
 
   #update(group: ConsumerGroup, id: string, old: ConsumerMember | undefined, now: ConsumerMember): Rejection | null {

@@ -111,6 +111,15 @@ test('a repeated report frees a topic that was confirmed before or after it was 
   }
 });
 
+test('a member that subscribes again to an unconfirmed topic is fenced, unless it has answered the revocation', () => {
+  const errors = [{}, REPEATED, { topicPartitions: [] }].map((fields) => {
+    const a = new ConsumerMachine().start('a');
+    a.send({ subscribedTopicNames: [] });
+    return a.send({ ...fields, subscribedTopicNames: [TOPIC] }).answer!.errorCode;
+  });
+  deepEqual(errors, [ErrorCode.FENCED_MEMBER_EPOCH, ErrorCode.FENCED_MEMBER_EPOCH, ErrorCode.NONE]);
+});
+
 test('a member need not confirm a deleted topic', () => {
   const groups = new ConsumerMachine();
   const a = groups.start('a');
