@@ -59,6 +59,11 @@ export async function spansOf(
     } else if (wanted.start < starts[at]!) {
       warn(`the offsets below ${starts[at]} of partition ${partition} have been deleted meanwhile`);
     }
+    if (given !== null && wanted.end > ends[at]!) {
+      warn(
+        `partition ${partition} now ends at offset ${ends[at]}, before the cursor does; start over to see all records`,
+      );
+    }
     const end = Math.min(wanted.end, ends[at]!);
     return { partition, start: Math.min(end, Math.max(wanted.start, starts[at]!)), end };
   });
