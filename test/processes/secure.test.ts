@@ -153,6 +153,9 @@ test('a secure cluster', { timeout: 2 * hangLimitMs, skip: skipOnKafka }, async 
       equal(statSync(files.nodePath).mode & 0o777, 0o600);
       await expire(files);
     }
+    const issued = seed.lines.filter((line) => line.includes('certificate-issued'));
+    equal(issued.length, 1);
+    match(issued[0]!, new RegExp(`token\\W+${token.split('.')[0]}\\W+address\\W+127`));
     equal(readFileSync(files.authorityPath, 'utf8').match(/BEGIN/g)!.length, 1);
     await using open = launch(otherDirectory, { ...broker, listeners: `PLAINTEXT://127.0.0.1:${otherPort}` }, []);
     await open.line(/has run with millrace.secure. Start it with --secure/);

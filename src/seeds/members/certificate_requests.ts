@@ -9,6 +9,7 @@ import {
 import { MemberState } from '../../protocol/schema/millrace/20003_topology_update.ts';
 import { Verifier } from '../joiner/proofs.ts';
 import { factsOfCertificate, factsOfCertificateRequest, textOf, type ProofPorts } from '../joiner/proven_facts.ts';
+import type { ClusterSecret } from './cluster_secret.ts';
 import { rejectToken } from './join_tokens.ts';
 import type { Member } from './member.ts';
 import type { MembershipImage } from './membership_image.ts';
@@ -24,6 +25,7 @@ export interface Issuer {
   readonly authority: Authority | null;
   /** Null while this node follows no leader, because its members and tokens may be out of date. */
   readonly image: MembershipImage | null;
+  readonly secret: ClusterSecret;
   readonly wallMs: number;
 }
 
@@ -43,7 +45,7 @@ type Rejection = IssueCertificateResponse;
  * session with each side, so neither side accepts what the other one has signed.
  */
 export function issueCertificate(
-  { ports, authority, image, wallMs }: Issuer,
+  { ports, authority, image, secret, wallMs }: Issuer,
   request: IssueCertificateRequest,
   answer: (response: IssueCertificateResponse) => void,
 ): void {
@@ -53,6 +55,7 @@ export function issueCertificate(
   if (hosts.length > HOSTS_MAX || !hosts.every(isOneHost)) {
     return answer(reject(JoinError.INVALID, `A certificate names up to ${HOSTS_MAX} hosts, without wildcards.`));
   }
+  if (tokenId !== '' && secret.differsFrom(image)) return answer(SECRET_CHANGES);
   const grant =
     tokenId === '' ? checkRenewal(ports, authority, image, request) : checkToken(ports, image, request, wallMs);
   if ('errorCode' in grant) return answer(grant);
@@ -143,4 +146,9 @@ const ADVICE_FOR_MEMBER = 'Start it once with millrace.cluster.secret, or with e
 const CANNOT_ISSUE = reject(
   JoinError.NOT_SUPPORTED,
   'Only controllers with millrace.secure and millrace.cluster.secret issue certificates.',
+);
+/** Until a leader has stored the new secret and revoked the tokens, they must not lead to the new authority. */
+const SECRET_CHANGES = reject(
+  JoinError.BUSY,
+  'The cluster secret is being changed, which revokes all join tokens. If that is done, restart the leader.',
 );

@@ -18,8 +18,8 @@ export class ClusterSecret {
   readonly #own: Proofs | null;
   readonly #salt: string;
   #verifier: StoredVerifier | null = null;
-  /** The verifier in the log, once it is known to match this node's secret. Saves repeating the slow comparison. */
-  #confirmed: StoredVerifier | null = null;
+  /** Whether the verifier in the log matches this node's secret. Saves repeating the slow comparison. */
+  #compared: { readonly stored: StoredVerifier; readonly isOwn: boolean } | null = null;
 
   /**
    * @param own null if this node has no secret
@@ -42,6 +42,11 @@ export class ClusterSecret {
     return (this.#verifier ??= this.#own.verifierFor(this.#salt));
   }
 
+  /** Whether the log has the verifier of another secret than this node's. Its tokens then date from that secret. */
+  differsFrom({ secretVerifier }: Stored): boolean {
+    return this.#own !== null && secretVerifier !== null && !this.#isOwn(this.#own, secretVerifier);
+  }
+
   /** Returns the record that stores the verifier of this node's secret for later leaders, unless the log has it. */
   plan(image: Stored): readonly MetadataRecord[] {
     const stored = image.secretVerifier;
@@ -54,9 +59,11 @@ export class ClusterSecret {
   }
 
   #isOwn(own: Proofs, stored: StoredVerifier): boolean {
-    if (stored !== this.#confirmed && stored.salt !== '') {
-      if (isSameDigest(own.verifierFor(stored.salt).saltedVerifier, stored.saltedVerifier)) this.#confirmed = stored;
+    if (stored !== this.#compared?.stored) {
+      const { salt, saltedVerifier } = stored;
+      const isOwn = salt !== '' && isSameDigest(own.verifierFor(salt).saltedVerifier, saltedVerifier);
+      this.#compared = { stored, isOwn };
     }
-    return stored === this.#confirmed;
+    return this.#compared.isOwn;
   }
 }

@@ -19,7 +19,7 @@ export type SelfDescription = Pick<Member, 'nodeId' | 'directoryId' | 'address' 
  * - It copies new addresses from the registrations in the metadata log to the members.
  * - It marks a member as LOST if a newer member runs at its address, and as ACTIVE again if it returns.
  * - It removes nodes that have abandoned their join, and tokens that expired a day ago.
- * - With `millrace.secure`, it revokes the tokens from before that option.
+ * - With `millrace.secure`, it revokes the tokens from before that option, and all tokens when the secret changes.
  */
 export class MemberUpkeep {
   /** Monotonic time of the last attempt of each joining node, as far as this leader knows. */
@@ -57,8 +57,9 @@ export class MemberUpkeep {
         records.push(...changeOf(member, present(member, image, registered)));
       }
     }
+    const hasNewSecret = this.#secret.differsFrom(image);
     for (const { tokenId, expiresMs, isSecure } of image.tokens.values()) {
-      const isOver = wallMs >= expiresMs + EXPIRED_KNOWN_MS || (this.#secret.isSecure && !isSecure);
+      const isOver = wallMs >= expiresMs + EXPIRED_KNOWN_MS || (this.#secret.isSecure && (!isSecure || hasNewSecret));
       if (isOver) records.push(metadataRecord(removeJoinTokenRecord, 0, { tokenId }));
     }
     return records;

@@ -18,6 +18,8 @@ import { apply, directory, member, token } from './membership_fixture.ts';
 
 const SESSION = Uint8Array.of(1);
 const OTHER_SESSION = Uint8Array.of(2);
+const secretOf = (byte: number, isSecure = true) =>
+  new ClusterSecret(new Proofs(ports, new Uint8Array(32).fill(byte)), 'salt', isSecure);
 const keys = newKeyPair();
 const wishOf = (node: number) => ({ directoryId: directory(node), hosts: ['kafka4'], publicKey: keys.publicKey });
 const hoursOf = ({ certificate }: IssueCertificateResponse): number =>
@@ -28,7 +30,7 @@ async function ask(request: object, secrets = ['a'], tokens: JoinToken[] = []): 
   const image = new MembershipImage();
   image.putMember(member(1));
   for (const one of tokens) image.putToken(one);
-  const issuer = { ports, authority: await clusterAuthority(secrets), image, wallMs: 0 };
+  const issuer = { ports, authority: await clusterAuthority(secrets), image, secret: secretOf(1), wallMs: 0 };
   return new Promise((resolve) => issueCertificate(issuer, { ...request, channelBinding: SESSION } as never, resolve));
 }
 
@@ -83,7 +85,13 @@ test('a token gets no certificate if it is relayed, old or used, or for what a n
 });
 
 test('nothing is issued without TLS, without the secret, or while the members may be out of date', async () => {
-  const issuer = { ports, authority: await clusterAuthority(['a']), image: new MembershipImage(), wallMs: 0 };
+  const issuer = {
+    ports,
+    authority: await clusterAuthority(['a']),
+    image: new MembershipImage(),
+    secret: secretOf(1),
+    wallMs: 0,
+  };
   const request = { ...wishOf(4), tokenId: 't', certificate: '', proof: new Uint8Array(0), channelBinding: SESSION };
   const errorCodes: number[] = [];
   const answer = ({ errorCode }: IssueCertificateResponse): void => void errorCodes.push(errorCode);
@@ -92,6 +100,9 @@ test('nothing is issued without TLS, without the secret, or while the members ma
   issueCertificate(issuer, { ...request, channelBinding: new Uint8Array(0) }, answer);
   issueCertificate({ ...issuer, authority: null }, request, answer);
   issueCertificate({ ...issuer, image: null }, request, answer);
+  apply(issuer.image, secretOf(2).plan(issuer.image));
+  issueCertificate(issuer, request, answer);
+  equal(errorCodes.pop(), JoinError.BUSY, 'the token dates from another secret');
   deepEqual(errorCodes, [JoinError.NEEDS_PROOF, JoinError.NOT_SUPPORTED, JoinError.NOT_SUPPORTED, JoinError.BUSY]);
 });
 
@@ -123,4 +134,18 @@ test('a secure leader revokes the tokens from before the option', () => {
     return [...image.tokens.keys()];
   };
   deepEqual([leftBy(false), leftBy(true)], [['earlier', 'later'], ['later']]);
+});
+
+test('a new secret revokes the tokens of a secure cluster, and of no other', () => {
+  const leftBy = (secret: ClusterSecret): number => {
+    const image = new MembershipImage();
+    apply(image, secretOf(1).plan(image));
+    image.putToken(token('t', { isSecure: true }));
+    apply(image, new MemberUpkeep(secret).plan(image, member(1), new Map(), 0, 0));
+    return image.tokens.size;
+  };
+  deepEqual(
+    [secretOf(2), secretOf(1), secretOf(2, false), new ClusterSecret(null, 'salt', true)].map(leftBy),
+    [0, 1, 1, 1],
+  );
 });

@@ -190,10 +190,21 @@ export class MembershipRequests {
 
   #issueCertificateExecutor(proofPorts: TokenPorts): Executor {
     const { ports, group } = this.#options;
-    return executorOf(Call.IssueCertificate, (body, answer) => {
+    return executorOf(Call.IssueCertificate, (body, answer, _fail, { client }) => {
       const image = group?.isKnown === true && group.member.isLed ? group.image : null;
       const issuer = { ports: proofPorts, authority: ports.authority ?? null, image, wallMs: ports.clock.wallMs() };
-      issueCertificate(issuer, body, answer);
+      issueCertificate({ ...issuer, secret: this.#secret }, body, (response) => {
+        if (body.tokenId !== '' && response.certificate !== '') {
+          ports.log.info('a join token got the certificate of a node', {
+            audit: 'certificate-issued',
+            token: body.tokenId,
+            address: client?.address ?? null,
+            directory: body.directoryId,
+            hosts: body.hosts.join(),
+          });
+        }
+        answer(response);
+      });
     });
   }
 
