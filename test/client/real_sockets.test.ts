@@ -8,7 +8,9 @@ import { Peers } from '../../src/client/peers.ts';
 import { createClock } from '../../src/platform/clock.ts';
 import { createNetwork } from '../../src/platform/network/network.ts';
 import { fetchRequest, fetchResponse } from '../../src/protocol/schema/01_fetch.ts';
+import { settings } from '../platform/tls/fixtures.ts';
 import { simKernels } from '../simulation/ports/sim_kernels.ts';
+import { FakeServer } from '../tools/common/fake_server.ts';
 import { FakeNode, type FakeNodeBehaviour } from './fake_node.ts';
 
 const loopback = Object.values(os.networkInterfaces()).flatMap((addresses) => addresses ?? []);
@@ -17,11 +19,9 @@ const network = createNetwork();
 
 type Outcome = PeerResponse<(typeof fetchResponse)['fields']> | PeerFailure;
 
-/** Lets a node listen on `host`, and asks it as a peer whose address is `address`. */
-async function ask(host: string, address: string): Promise<Outcome> {
-  const records = new Uint8Array(3_000_000).fill(7);
-  const peers = new Peers({
-    link: PLAIN_LINK,
+function newPeers(link = PLAIN_LINK): Peers {
+  return new Peers({
+    link,
     network,
     clock: createClock(),
     kernels: simKernels,
@@ -31,6 +31,12 @@ async function ask(host: string, address: string): Promise<Outcome> {
     retryBackoffMs: 20,
     responseBytesMax: 4_000_000,
   });
+}
+
+/** Lets a node listen on `host`, and asks it as a peer whose address is `address`. */
+async function ask(host: string, address: string): Promise<Outcome> {
+  const records = new Uint8Array(3_000_000).fill(7);
+  const peers = newPeers();
   const partition = { partitionIndex: 0, errorCode: 0, highWatermark: 0, abortedTransactions: null, records };
   let node: FakeNode;
   const port = await new Promise<number>((listening) => {
@@ -65,3 +71,11 @@ for (const [host, address] of [
     },
   );
 }
+
+test('a server that leaves a TLS handshake unanswered is silent, not absent', async () => {
+  const peers = newPeers({ ...PLAIN_LINK, tls: settings() });
+  await using server = await FakeServer.receiving(() => peers.tick(peers.nextMs));
+  peers.setAddress(2, { host: '127.0.0.1', port: Number(server.address.split(':')[1]) });
+  const outcome = await new Promise((opened) => peers.open(2, opened));
+  assert.equal((outcome as PeerFailure).cause, 'silence');
+});

@@ -10,6 +10,8 @@ const LISTEN_MS = 4 * SEED_CALL_MS;
  * led a cluster, whose other members start to probe only when they notice that their leader is gone.
  */
 const LISTEN_MS_IN_DOUBT = 3000;
+/** Whoever has connected but not asked yet may be an overloaded member. A stranger delays the cluster no longer than this. */
+const LISTEN_MS_FOR_CALLER = 20_000;
 
 /**
  * Keeps the first seed from forming a second cluster. Seeds with empty disks cannot know that a cluster exists whose
@@ -42,7 +44,8 @@ export class EarlierCluster {
   }
 
   /** Returns how much longer this node must wait for probes. At 0 or below it may form a cluster. */
-  leftMs(areAllSeedsFresh: boolean, nowMs: number): number {
-    return (this.#listeningSinceMs ?? nowMs) + (areAllSeedsFresh ? LISTEN_MS : LISTEN_MS_IN_DOUBT) - nowMs;
+  leftMs(areAllSeedsFresh: boolean, hasUnknownCaller: boolean, nowMs: number): number {
+    const usualMs = areAllSeedsFresh ? LISTEN_MS : LISTEN_MS_IN_DOUBT;
+    return (this.#listeningSinceMs ?? nowMs) + (hasUnknownCaller ? LISTEN_MS_FOR_CALLER : usualMs) - nowMs;
   }
 }

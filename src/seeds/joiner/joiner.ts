@@ -28,6 +28,8 @@ import { SeedSurvey } from './seed_survey.ts';
 
 /** How often the node logs again why it waits. If the reason changes, the node logs that at once. */
 const REPEAT_MS = 600_000;
+/** A survey outlasts its probes, because only their outcomes tell a seed that hangs from one that is absent. */
+const SURVEY_MS = CALL_MS + 1000;
 const CHALLENGE_BYTES = 32;
 const FIRST_NODE_ID = 1;
 
@@ -65,6 +67,8 @@ export class Joiner {
   /** When the next tick is due. `step` and `probed` change it. */
   nextMs = 0;
   state: JoinerState = { name: 'Starting', detail: null };
+  /** Whether somebody has connected to this node and is slow to ask anything. The caller of `step` sets it. */
+  hasUnknownCaller = false;
 
   readonly #ports: JoinerPorts;
   readonly #options: JoinerOptions;
@@ -182,7 +186,7 @@ export class Joiner {
     const survey = new SeedSurvey(this.#options, request, this.#probeProofs);
     const firstNumber = this.#number;
     this.#number += seeds.length;
-    this.#begin({ name: 'survey', survey, firstNumber }, CALL_MS);
+    this.#begin({ name: 'survey', survey, firstNumber }, SURVEY_MS);
     return seeds.map((to, at) => ({ kind: 'probe', number: firstNumber + at, to, request }));
   }
 
@@ -229,7 +233,7 @@ export class Joiner {
     if (this.#options.isFormatted) return this.#wait(survey);
     const isCalled = this.#earlier.callerAt(this.#nowMs) !== null;
     if (!survey.isFirstSeed || !survey.isMajorityFresh || isCalled) return this.#wait(survey);
-    const leftMs = this.#earlier.leftMs(survey.missing === '', this.#nowMs);
+    const leftMs = this.#earlier.leftMs(survey.missing === '', this.hasUnknownCaller, this.#nowMs);
     if (leftMs <= 0) return this.#form();
     this.state = { name: 'Starting', detail: 'Listens for members of an earlier cluster before it forms one' };
     this.#begin({ name: 'pause' }, Math.min(leftMs, this.#pauses.whileWaiting()));

@@ -61,6 +61,8 @@ export interface JoinerOptions {
 export const UNSUPPORTED = 'unsupported';
 /** The beginning of the `why` of an event if a process runs at the address, but TLS or the login has failed. */
 export const UNSECURED = 'no secured connection: ';
+/** The beginning of the `why` of an event if a process has accepted the connection, and then closed it or kept silent. */
+export const UNANSWERED = 'accepts connections, but does not answer: ';
 
 export type JoinerEvent =
   /** The time `nextMs` has come. The first one starts the joiner. */
@@ -84,7 +86,7 @@ export type JoinerEvent =
   | { readonly kind: 'saved' };
 
 export type JoinerEffect =
-  /** Send a request. The joiner waits for `CALL_MS` and ignores later responses. */
+  /** Send a request. Report its outcome within `CALL_MS`: the joiner may ignore a later one. */
   | { readonly kind: 'probe'; readonly number: number; readonly to: Address; readonly request: ProbeRequest }
   | { readonly kind: 'join'; readonly number: number; readonly to: Address; readonly request: JoinRequest }
   /** Write the membership file, sync it, rename it and sync its directory. */

@@ -3,7 +3,7 @@ import { visibleText } from '../../base/visible_text.ts';
 import { addressText, isCompleteAddress, type Address } from '../../config/address.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
 import { ProbeState, type ProbeRequest, type ProbeResponse } from '../../protocol/schema/millrace/20000_probe.ts';
-import { UNSECURED, UNSUPPORTED, type JoinerOptions } from './joiner_steps.ts';
+import { UNANSWERED, UNSECURED, UNSUPPORTED, type JoinerOptions } from './joiner_steps.ts';
 import type { ProbeProofs } from './probe_proofs.ts';
 
 /** What a seed has said about itself. */
@@ -15,7 +15,7 @@ export type SeedResponse =
   /** Is joining a cluster, and may already belong to it. */
   | { readonly kind: 'joining' }
   | SeedMember
-  /** Runs, but does not let this node ask: TLS, the login or the ACLs stand in the way. It may belong to a cluster. */
+  /** Runs, but gives no answer: it hangs, or TLS, the login or the ACLs stand in the way. It may belong to a cluster. */
   | { readonly kind: 'denying'; readonly why: string }
   /** Apache Kafka runs there, or an older version of Millrace. */
   | { readonly kind: 'foreign' }
@@ -133,6 +133,7 @@ export class SeedSurvey {
 
   #read(address: Address, response: ProbeResponse | null, why: string): SeedResponse {
     if (response === null && why.startsWith(UNSECURED)) return { kind: 'denying', why: `runs, but there is ${why}` };
+    if (response === null && why.startsWith(UNANSWERED)) return { kind: 'denying', why };
     if (response === null) return why === UNSUPPORTED ? { kind: 'foreign' } : unusable(`is not reachable (${why})`);
     const { instanceId, state, clusterId, leader, errorCode, errorMessage, seeds } = response;
     if (errorCode === ErrorCode.CLUSTER_AUTHORIZATION_FAILED) return { kind: 'denying', why: DENIED };

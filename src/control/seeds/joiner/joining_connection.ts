@@ -40,6 +40,10 @@ export interface JoiningConnectionOptions {
 /** One connection to a `JoiningListener`: its frames, and who its client is. */
 export class JoiningConnection implements SocketEvents {
   readonly socket: Socket;
+  /** Whether the client has sent a request other than ApiVersions and those of a login. */
+  hasAsked = false;
+  /** Monotonic time. */
+  readonly acceptedMs: number;
   readonly #options: JoiningConnectionOptions;
   readonly #frames: ReceivedFrames;
   readonly #login: ServerLogin | null = null;
@@ -54,6 +58,7 @@ export class JoiningConnection implements SocketEvents {
   constructor(socket: Socket, options: JoiningConnectionOptions) {
     const { ports, landing, sessionOf, sasl } = options;
     this.socket = socket;
+    this.acceptedMs = ports.clock.monotonicMs();
     this.#options = options;
     this.#frames = new ReceivedFrames(landing, landing.length, (bytes) => new Uint8Array(bytes));
     this.#session = new Session(ANONYMOUS, socket.remoteAddress);
@@ -124,6 +129,7 @@ export class JoiningConnection implements SocketEvents {
     const respond: JoiningRequest['respond'] = (message, value) => this.#respond(header, version, message, value);
     const request = { apiKey, apiVersion, body, session: this.#session, respond };
     const isOfLogin = apiKey === ApiKey.SaslHandshake || apiKey === ApiKey.SaslAuthenticate;
+    this.hasAsked ||= !isOfLogin && apiKey !== ApiKey.ApiVersions;
     return login !== null && isOfLogin ? error === ErrorCode.NONE && logIn(login, request) : serve(request, error);
   }
 

@@ -41,6 +41,8 @@ export interface JoiningListenerOptions {
 /** The APIs that a node serves before it belongs to a cluster. */
 const SERVED: readonly ApiKey[] = [ApiKey.ApiVersions, ApiKey.Probe, ApiKey.Join, ApiKey.DescribeMembers];
 const OF_LOGIN: readonly ApiKey[] = [ApiKey.SaslHandshake, ApiKey.SaslAuthenticate];
+/** A check of the port closes its connection sooner than this, and a member whose call times out later. */
+const SLOW_CALLER_MS = 400;
 const BACKLOG = 128;
 const CONNECTIONS_MAX = 256;
 const REQUEST_BYTES_MAX = 64 * 1024;
@@ -58,6 +60,7 @@ export class JoiningListener {
   readonly #ofConnections: JoiningConnectionOptions;
   readonly #audit: AuditLog;
   readonly #listener: Listener;
+  #hasCallerGivenUp = false;
 
   constructor(options: JoiningListenerOptions) {
     const { ports, listener, listening, failed } = options;
@@ -76,7 +79,11 @@ export class JoiningListener {
       sessionOf: tls && ((handshake, address) => sessionOfCertificate(listener, handshake, address, this.#audit)),
       sasl: sasl && new SaslListener(name, sasl, tools, this.#audit),
       serve: (request, headerError) => this.#serve(request, headerError),
-      closed: (connection) => this.#connections.delete(connection),
+      closed: (connection) => {
+        this.#connections.delete(connection);
+        const openMs = ports.clock.monotonicMs() - connection.acceptedMs;
+        this.#hasCallerGivenUp ||= !connection.hasAsked && openMs >= SLOW_CALLER_MS;
+      },
     };
     this.#listener = network.listen(
       { host, port, backlog: BACKLOG, shared: network.sharesPorts, tls },
@@ -87,6 +94,11 @@ export class JoiningListener {
         closed: () => {},
       },
     );
+  }
+
+  /** Whether a caller has not got beyond its handshake, ApiVersions and login: it still tries, or has run out of time. */
+  get hasUnknownCaller(): boolean {
+    return this.#hasCallerGivenUp || [...this.#connections].some(({ hasAsked }) => !hasAsked);
   }
 
   close(): void {

@@ -4,6 +4,7 @@ import { openLinks } from '../../../security/links.ts';
 import type { Joiner } from '../../../seeds/joiner/joiner.ts';
 import {
   CALL_MS,
+  UNANSWERED,
   UNSECURED,
   UNSUPPORTED,
   type JoinerEffect,
@@ -92,6 +93,7 @@ export class JoiningPhase {
 
   #step(event: JoinerEvent): void {
     if (this.#isOver) return;
+    this.#joiner.hasUnknownCaller = this.#listener.hasUnknownCaller;
     for (const effect of this.#joiner.step(event, this.#ports.clock.monotonicMs())) this.#execute(effect);
     this.#schedule();
   }
@@ -173,7 +175,8 @@ export class JoiningPhase {
     if (nextMs === Infinity) return;
     this.#timer = clock.schedule(Math.max(0, nextMs - clock.monotonicMs()), () => {
       this.#peers.tick(clock.monotonicMs());
-      this.#step({ kind: 'tick' });
+      // `Peers` reports timeouts in a later event, and the joiner must learn of them first.
+      clock.defer(() => this.#step({ kind: 'tick' }));
     });
   }
 
@@ -212,11 +215,13 @@ export function listenerForNodes({ listeners, interBrokerListener, joining }: No
 
 function reasonOf({ failure, why, cause }: PeerFailure, hasTls: boolean): string {
   if (cause === 'unsecured' || cause === 'tls-alert') return UNSECURED + why;
+  const isClosed = cause === 'closed' || why === 'ECONNRESET' || why === 'EPIPE';
   // With TLS 1.3, a client has finished its handshake before the server judges its certificate. It sees only the close.
-  if (hasTls && (cause === 'closed' || why === 'ECONNRESET' || why === 'EPIPE')) {
+  if (hasTls && isClosed) {
     return `${UNSECURED}${why}; if it refuses the certificate of this node, its log says why`;
   }
-  if (cause === 'closed') return `${why}; it may run with --secure, or expect TLS or a login`;
+  if (cause === 'silence') return `${UNANSWERED}it may hang or be overloaded`;
+  if (isClosed) return `${UNANSWERED}${why}; it may run with --secure, or expect TLS or a login`;
   if (failure === 'unsupported') return UNSUPPORTED;
   return UNKNOWN_NAME.has(why) ? `no name server knows its name, ${why}` : why;
 }

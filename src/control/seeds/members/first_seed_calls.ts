@@ -32,6 +32,8 @@ export class FirstSeedCalls {
   #dueMs = 0;
   #isFollowing = false;
   #isCalling = false;
+  /** How many calls in a row the seed has accepted, but not answered in time. */
+  #silences = 0;
 
   constructor(options: FirstSeedCallsOptions) {
     const { ports, nodeId, seed, link } = options;
@@ -65,13 +67,22 @@ export class FirstSeedCalls {
     this.#dueMs = nowMs + SEED_CALL_MS;
     if (this.#isCalling) return;
     this.#isCalling = true;
-    this.#peers.send(SEED, PROBE, probe, (outcome) => {
-      this.#isCalling = false;
-      if ('failure' in outcome) return;
-      const { instanceId, clusterId, nodeId } = outcome.response;
-      this.#seedNodeId = clusterId === probe.clusterId ? nodeId : -1;
-      if (instanceId === probe.instanceId) this.#dueMs = Infinity;
-    });
+    // One silence can be that of an old connection to a machine that is gone.
+    const timeoutMs = this.#silences < 2 ? LIMITS.requestTimeoutMs : SLOW_CALL_MS;
+    this.#peers.send(
+      SEED,
+      PROBE,
+      probe,
+      (outcome) => {
+        this.#isCalling = false;
+        this.#silences = 'failure' in outcome && outcome.cause === 'silence' ? this.#silences + 1 : 0;
+        if ('failure' in outcome) return;
+        const { instanceId, clusterId, nodeId } = outcome.response;
+        this.#seedNodeId = clusterId === probe.clusterId ? nodeId : -1;
+        if (instanceId === probe.instanceId) this.#dueMs = Infinity;
+      },
+      timeoutMs,
+    );
   }
 }
 
@@ -79,4 +90,6 @@ export class FirstSeedCalls {
 const SEED = -2;
 /** A member that has not fetched for this long is probed. A live one sends a fetch at least twice a second. */
 const FETCH_PAUSE_MS_MAX = 750;
+/** On an overloaded machine, the handshake and the login would never fit into the usual timeout. */
+const SLOW_CALL_MS = 10_000;
 const LIMITS = { requestTimeoutMs: 1000, responseBytesMax: 64 * 1024 };

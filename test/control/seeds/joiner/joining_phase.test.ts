@@ -5,6 +5,7 @@ import { JoiningPhase } from '../../../../src/control/seeds/joiner/joining_phase
 import { beginJoining } from '../../../../src/control/seeds/joiner/joining_start.ts';
 import { createDigests } from '../../../../src/platform/digests.ts';
 import type { Disk } from '../../../../src/port/disk.ts';
+import type { Socket } from '../../../../src/port/network.ts';
 import { resolveNode } from '../../../config/sources.ts';
 import { Internet, type SimHost } from '../../../simulation/ports/internet.ts';
 import { SimClock, WallTime } from '../../../simulation/ports/sim_clock.ts';
@@ -18,6 +19,15 @@ import { SimThread } from '../../../simulation/ports/sim_thread.ts';
 import { World } from '../../../simulation/ports/world.ts';
 
 const SEEDS = 'millrace.seeds=a:9093,b:9093,c:9093\nmillrace.cluster.secret=s\nlog.dirs=/data';
+const ignore = (): void => {};
+const DEAF = {
+  destination: () => new Uint8Array(100),
+  connected: ignore,
+  received: ignore,
+  written: ignore,
+  ended: ignore,
+  closed: ignore,
+};
 
 /** A machine on which a node looks for its cluster. */
 class Machine {
@@ -70,17 +80,25 @@ class Machine {
   /** Closes every connection after its handshake. With TLS 1.3, a client whose certificate is refused sees just that. */
   closeAfterHandshakes(settings: string, how: 'end' | 'destroy'): void {
     const { tls } = resolveNode(settings).links.toControllers;
-    const ignore = (): void => {};
-    const others = { destination: () => new Uint8Array(100), received: ignore, written: ignore, ended: ignore };
     new SimNetwork(this.#host, this.#thread).listen(
       { host: '', port: 9093, backlog: 10, shared: false, tls },
       {
         listening: ignore,
         failed: ignore,
         closed: ignore,
-        accepted: (socket) => socket.start({ ...others, closed: ignore, connected: () => socket[how]() }),
+        accepted: (socket) => socket.start({ ...DEAF, connected: () => socket[how]() }),
       },
     );
+  }
+
+  /** Accepts connections and never reads from them, as the kernel does for a process that hangs. */
+  hang(): void {
+    const events = { listening: ignore, failed: ignore, closed: ignore, accepted: ignore };
+    new SimNetwork(this.#host, this.#thread).listen({ host: '', port: 9093, backlog: 10, shared: false }, events);
+  }
+
+  connectSilently(host: string): Socket {
+    return new SimNetwork(this.#host, this.#thread).connect(host, 9093, DEAF);
   }
 
   end(): void {
@@ -174,6 +192,30 @@ test('fresh seeds form no cluster beside a seed that refuses their certificates'
     return world.runUntil(() => a.start !== null, 20_000);
   };
   deepEqual([forms(null), forms('end'), forms('destroy')], [true, false, false]);
+});
+
+for (const how of ['closeConnections', 'hang'] as const) {
+  test(`fresh seeds form no cluster beside a seed that accepts connections and does not answer: ${how}`, () => {
+    const { world, all } = machines('a', 'b', 'c');
+    const [a, b, c] = all as [Machine, Machine, Machine];
+    c[how]();
+    a.begin();
+    b.begin();
+    ok(!world.runUntil(() => a.start !== null, 120_000));
+    ok(a.log.has('info', 'c:9093 accepts connections, but does not answer'));
+  });
+}
+
+test('the first seed waits for a caller that is slow to ask, but not for ever', () => {
+  const { world, all } = machines('a', 'b', 'broker');
+  const [a, b, broker] = all as [Machine, Machine, Machine];
+  a.begin();
+  b.begin();
+  const socket = broker.connectSilently('a');
+  ok(!world.runUntil(() => a.start !== null, 5000));
+  socket.destroy();
+  ok(!world.runUntil(() => a.start !== null, 9000));
+  ok(world.runUntil(() => a.start !== null, 20_000));
 });
 
 test('a forced node forms a cluster alone', () => {
