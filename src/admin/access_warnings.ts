@@ -2,12 +2,16 @@ import type { Acl } from './shapes/acls.ts';
 import type { QuotaEntity } from './shapes/quotas.ts';
 
 /** Says why an ACL will not cover what it seems to. Brokers accept such ACLs, and a denial then denies nothing. */
-export function aclWarnings({ principal, resourceType, resourceName, pattern, host }: Acl): string[] {
+export function aclWarnings({ principal, operation, resourceType, resourceName, pattern, host }: Acl): string[] {
   const warnings: string[] = [];
   if (resourceName.includes('*') && (resourceName !== '*' || pattern === 'prefixed')) {
     warnings.push(`the * in "${resourceName}" is no wildcard; use a prefixed name without it, or a literal * alone`);
   } else if (resourceType === 'topic' && /[^\w.*-]/.test(resourceName)) {
     warnings.push(`"${resourceName}" matches no topic; an ACL takes one name, of letters, digits, '.', '_' and '-'`);
+  }
+  const operations = OPERATIONS_OF[resourceType];
+  if (operation !== 'all' && !operations.includes(operation)) {
+    warnings.push(`${operation} is no operation of a ${resourceType}, which has: ${operations.join(', ')}`);
   }
   if (/^user:/i.test(principal) && !principal.startsWith('User:')) {
     warnings.push(`"${principal}" matches no user; write the type as User`);
@@ -22,14 +26,28 @@ export function aclWarnings({ principal, resourceType, resourceName, pattern, ho
   return warnings;
 }
 
-/** Says where a quota is named in the way of an ACL, so that it will limit nobody. */
+/** Says where a quota is named in the way of an ACL or of the log, so that it will limit nobody. */
 export function quotaWarnings({ user, clientId }: QuotaEntity): string[] {
   const warnings = [user, clientId]
     .filter((name) => name?.includes('*'))
     .map((name) => `the * in "${name}" is no wildcard; to limit all, set the default quota`);
+  if ([user, clientId].includes('<default>')) {
+    warnings.push('"<default>" counts as a name here; to limit all, set the default quota');
+  }
   if (user?.startsWith('User:')) warnings.push(`a quota takes the name of a user alone; remove User: from "${user}"`);
   return warnings;
 }
+
+const OF_CONFIGS = ['describe-configs', 'alter-configs'] as const;
+/** The operations for which brokers check each type of resource. */
+const OPERATIONS_OF: Readonly<Record<Acl['resourceType'], readonly Acl['operation'][]>> = {
+  topic: ['read', 'write', 'create', 'delete', 'alter', 'describe', ...OF_CONFIGS],
+  group: ['read', 'delete', 'describe', ...OF_CONFIGS],
+  cluster: ['create', 'delete', 'alter', 'describe', 'cluster-action', 'idempotent-write', ...OF_CONFIGS],
+  'transactional-id': ['write', 'describe', 'two-phase-commit'],
+  'delegation-token': ['describe'],
+  user: ['create-tokens', 'describe-tokens'],
+};
 
 /** IPv4 or IPv6, also as a network. */
 const LIKE_AN_ADDRESS = /^(?:\d+(?:\.\d+){3}|(?:[\da-f]*:){2}[\da-f:.]*(?:%\w+)?)(?:\/\d+)?$/i;

@@ -61,7 +61,19 @@ export async function alterConfigs(
     const nearest = nearestName(name, names);
     return `the broker lists no config ${name}, so this may have no effect${configSuggestion(name, nearest)}`;
   });
+  // Other brokers than the one that was asked can have other listeners.
+  const listeners = isDefault ? null : before.find(({ name }) => name === 'listeners')?.value;
+  if (listeners) warnings.push(...listenerWarnings(set, listeners));
   return { set, unset, dryRun, warnings };
+}
+
+/** Warns of configs with the prefix of a listener that is not in `listeners`, the value of that config. */
+function listenerWarnings(names: readonly string[], listeners: string): string[] {
+  const prefixes = listeners.split(',').map((one) => `listener.name.${one.split(':')[0]!.trim().toLowerCase()}.`);
+  return names
+    .filter((name) => name.startsWith('listener.name.') && !prefixes.some((one) => name.toLowerCase().startsWith(one)))
+    .slice(0, WARNINGS_MAX)
+    .map((name) => `${name} names none of the broker's listeners (${listeners}), so this may have no effect`);
 }
 
 /** Sets and removes configs in one step, and leaves the others alone. */

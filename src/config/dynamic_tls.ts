@@ -20,7 +20,7 @@ export function withDynamicTls(written: ListenerTls, configs: ReadonlyMap<string
     const path = text.trim();
     if (!key.endsWith('.location') || path === '' || path === written.configs.get(key)?.trim()) continue;
     if (isBelow(path, written.directories)) continue;
-    return `${prefix}${key} must lie beside a store of the start file, or in millrace.ssl.allowed.directories`;
+    return `${prefix}${key} must be an absolute path beside a store that the start file names by an absolute path, or in millrace.ssl.allowed.directories`;
   }
   const tls = listenerTlsOf(written, new Map([...written.configs, ...changes]));
   if (tls instanceof TlsProblem) return `${prefix}${tls.key} ${tls.requirement}`;

@@ -22,6 +22,7 @@ test('warns of ACLs that do not cover what they seem to', () => {
   match(warningsWith({ principal: 'user:bob' }).join(), /matches no user/);
   match(warningsWith({ principal: 'User: bob' }).join(), /the space/);
   match(warningsWith({ principal: 'User:app-*' }).join(), /no wildcard/);
+  match(warningsWith({ resourceType: 'cluster', operation: 'write' }).join(), /write is no operation of a cluster/);
   for (const host of ['localhost', 'db', '10.0.0.*', '10.0.0.1:9092']) {
     match(warningsWith({ host }).join(), /matches no client/);
   }
@@ -30,6 +31,7 @@ test('warns of ACLs that do not cover what they seem to', () => {
 test('warns of quotas that are named like ACLs', () => {
   match(quotaWarnings({ user: 'User:bob' }).join(), /remove User:/);
   match(quotaWarnings({ user: 'bob', clientId: '*' }).join(), /no wildcard/);
+  match(quotaWarnings({ clientId: '<default>' }).join(), /set the default quota/);
   deepEqual(quotaWarnings({ user: 'bob', clientId: null }), []);
 });
 

@@ -4,7 +4,10 @@ import type { ClusterClient } from '../../src/admin/cluster_client.ts';
 import { alterConfigs } from '../../src/admin/configs.ts';
 
 test('a change warns of a mistyped name, but not of one that brokers list only while it is set', async () => {
-  const configs = [{ name: 'default.replication.factor', value: '1', configSource: 5 }];
+  const configs = [
+    { name: 'default.replication.factor', value: '1', configSource: 5 },
+    { name: 'listeners', value: 'A://:1, B://:2', configSource: 4 },
+  ];
   const cluster = {
     metadata: () => Promise.resolve({ brokers: [{ nodeId: 1 }] }),
     anyBroker: () => Promise.resolve(1),
@@ -15,4 +18,8 @@ test('a change warns of a mistyped name, but not of one that brokers list only w
   const set = { 'millrace.default.replication.factor': '2', 'leader.replication.throttled.rate': '1', nonsense: '1' };
   const { warnings } = await alterConfigs(cluster, { nodeId: null }, { set });
   deepEqual(warnings, ['the broker lists no config nonsense, so this may have no effect']);
+  const ofListeners = { 'listener.name.b.max.connections': '1', 'listener.name.bb.max.connections': '1' };
+  deepEqual((await alterConfigs(cluster, { nodeId: 1 }, { set: ofListeners })).warnings, [
+    "listener.name.bb.max.connections names none of the broker's listeners (A://:1, B://:2), so this may have no effect",
+  ]);
 });

@@ -96,7 +96,10 @@ test("a client's properties name its mechanism and its login module", () => {
   assert.ok(!(login instanceof InvalidValue));
   assert.deepEqual([login.name, login.options.get('username')], ['SCRAM-SHA-512', 'a']);
   const unset = read({ 'sasl.jaas.config': scram['sasl.jaas.config'] });
-  assert.match((unset as InvalidValue).requirement, /^sasl\.mechanism = GSSAPI \(default\) needs/);
+  assert.match(
+    (unset as InvalidValue).requirement,
+    /^sasl\.mechanism = GSSAPI \(default\) needs.* set sasl\.mechanism to match/,
+  );
   const faults = [{ 'sasl.mechanism': 'PLAIN' }, { 'sasl.mechanism': 'X' }, { 'sasl.jaas.config': `${SCRAM};` }];
   for (const fault of faults) {
     const problem = read({ ...scram, ...fault });

@@ -81,6 +81,11 @@ test('a store that is named at run time must lie in a directory that the start f
   }
 });
 
+test('the refusal of a relative store says that paths must be absolute', () => {
+  const after = dynamic({ 'listener.name.a.ssl.keystore.location': 'new.jks' });
+  assert.match(dynamicTlsProblem(resolveNode(FILE), dynamic({}), after, { checkTls: () => null })!, /absolute path/);
+});
+
 test('a reference at run time is named as the reason for which a store does not open', () => {
   const after = dynamic({ 'listener.name.a.ssl.keystore.password': '${file:/etc/keys/secrets:password}' });
   const problem = dynamicTlsProblem(resolveNode(FILE), dynamic({}), after, { checkTls: () => 'it is bad' });

@@ -46,10 +46,10 @@ export function addUserVerbs(noun: Command, context: CommandContext): void {
   addClientOptions(addYesOption(remove)).action((name: string, options: Options) =>
     withCluster(options, context, async (cluster, session) => {
       await existingUser(cluster, name);
-      await session.confirm(`Delete user ${name}, who then cannot log in?`);
+      await session.confirm(`Delete user ${name}, who then cannot log in with a password?`);
       return {
         facts: await deleteUser(cluster, name),
-        text: `Deleted user ${visibleText(name)}. Its ACLs and quotas stay.\n`,
+        text: `Deleted user ${visibleText(name)}. Its ACLs, quotas, delegation tokens and open connections stay.\n`,
       };
     }),
   );

@@ -95,7 +95,9 @@ function DeleteUser({ name }: { name: string }): VNode {
       run={() => remove('/users', { name })}
       done={`Deleted user ${name}`}
     >
-      <p>The user can no longer log in. Its ACLs and quotas stay.</p>
+      <p>
+        The user can no longer log in with a password. Its ACLs, quotas, delegation tokens and open connections stay.
+      </p>
     </Change>
   );
 }
