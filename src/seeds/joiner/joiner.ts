@@ -28,8 +28,6 @@ import { SeedSurvey } from './seed_survey.ts';
 
 /** How often the node logs again why it waits. If the reason changes, the node logs that at once. */
 const REPEAT_MS = 600_000;
-/** A survey outlasts its probes, because only their outcomes tell a seed that hangs from one that is absent. */
-const SURVEY_MS = CALL_MS + 1000;
 const CHALLENGE_BYTES = 32;
 const FIRST_NODE_ID = 1;
 
@@ -186,7 +184,7 @@ export class Joiner {
     const survey = new SeedSurvey(this.#options, request, this.#probeProofs);
     const firstNumber = this.#number;
     this.#number += seeds.length;
-    this.#begin({ name: 'survey', survey, firstNumber }, SURVEY_MS);
+    this.#begin({ name: 'survey', survey, firstNumber }, CALL_MS);
     return seeds.map((to, at) => ({ kind: 'probe', number: firstNumber + at, to, request }));
   }
 

@@ -49,6 +49,8 @@ export class JoiningPhase {
   readonly #ids = new Map<string, number>();
   #timer: Timer | null = null;
   #isOver = false;
+  /** The joiner gets no tick while probes are open: only their own timeouts tell a seed that hangs from an absent one. */
+  #openProbes = 0;
 
   /** @param formatted how to start an already formatted node if it cannot join; null for an empty node */
   constructor(
@@ -102,9 +104,11 @@ export class JoiningPhase {
     switch (effect.kind) {
       case 'probe': {
         const { number, to, request } = effect;
-        return this.#ask(to, PROBE, request, (response, why) =>
-          this.#step({ kind: 'probe-answered', number, response, why }),
-        );
+        this.#openProbes++;
+        return this.#ask(to, PROBE, request, (response, why) => {
+          this.#openProbes--;
+          this.#step({ kind: 'probe-answered', number, response, why });
+        });
       }
       case 'join': {
         const { number, to, request } = effect;
@@ -171,12 +175,13 @@ export class JoiningPhase {
   #schedule(): void {
     const { clock } = this.#ports;
     this.#timer?.cancel();
-    const nextMs = this.#isOver ? Infinity : Math.min(this.#joiner.nextMs, this.#peers.nextMs);
+    const tickMs = this.#openProbes > 0 ? Infinity : this.#joiner.nextMs;
+    const nextMs = this.#isOver ? Infinity : Math.min(tickMs, this.#peers.nextMs);
     if (nextMs === Infinity) return;
     this.#timer = clock.schedule(Math.max(0, nextMs - clock.monotonicMs()), () => {
       this.#peers.tick(clock.monotonicMs());
-      // `Peers` reports timeouts in a later event, and the joiner must learn of them first.
-      clock.defer(() => this.#step({ kind: 'tick' }));
+      if (this.#openProbes > 0) this.#schedule();
+      else this.#step({ kind: 'tick' });
     });
   }
 
