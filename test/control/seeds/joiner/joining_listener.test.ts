@@ -52,7 +52,7 @@ function listening(): ListenerEvents {
   const options = { probed: nothing, described: nothing, listening: () => {}, failed: () => {} };
   new JoiningListener({
     ...options,
-    ports: { network, kernels: simKernels } as JoiningListenerOptions['ports'],
+    ports: { clock: { monotonicMs: () => 0 }, network, kernels: simKernels } as JoiningListenerOptions['ports'],
     listener: { name: 'CONTROLLER', host: '', port: 9093, tls: null, sasl: null },
     authorizer: null,
   });
