@@ -8,6 +8,8 @@ export function aclWarnings({ principal, operation, resourceType, resourceName, 
     warnings.push(`the * in "${resourceName}" is no wildcard; use a prefixed name without it, or a literal * alone`);
   } else if (resourceType === 'topic' && /[^\w.*-]/.test(resourceName)) {
     warnings.push(`"${resourceName}" matches no topic; an ACL takes one name, of letters, digits, '.', '_' and '-'`);
+  } else if (resourceName !== resourceName.trim()) {
+    warnings.push(`the space in "${resourceName}" counts as a part of the name`);
   }
   const operations = OPERATIONS_OF[resourceType];
   if (operation !== 'all' && !operations.includes(operation)) {
@@ -15,12 +17,14 @@ export function aclWarnings({ principal, operation, resourceType, resourceName, 
   }
   if (/^user:/i.test(principal) && !principal.startsWith('User:')) {
     warnings.push(`"${principal}" matches no user; write the type as User`);
+  } else if (/^[^:]*(?:=|:\/\/)/.test(principal)) {
+    warnings.push(`"${principal}" matches no user; put User: in front of it`);
   }
-  if (/^User:\s|\s$/.test(principal)) warnings.push(`the space in "${principal}" counts as a part of the name`);
+  if (/^(?:User:)?\s|\s$/.test(principal)) warnings.push(`the space in "${principal}" counts as a part of the name`);
   if (principal.includes('*') && !/^[^:]+:\*$/.test(principal)) {
     warnings.push(`the * in "${principal}" is no wildcard; name one user, or all with User:*`);
   }
-  if (host !== '*' && !LIKE_AN_ADDRESS.test(host)) {
+  if (host !== '*' && (!LIKE_AN_ADDRESS.test(host) || PADDED_OCTET.test(host))) {
     warnings.push(`the host "${host}" matches no client; use an IP address, a network such as 10.0.0.0/8, or * alone`);
   }
   return warnings;
@@ -49,5 +53,6 @@ const OPERATIONS_OF: Readonly<Record<Acl['resourceType'], readonly Acl['operatio
   user: ['create-tokens', 'describe-tokens'],
 };
 
+const PADDED_OCTET = /^(?:\d+\.)*0\d[\d.]*$/;
 /** IPv4 or IPv6, also as a network. */
 const LIKE_AN_ADDRESS = /^(?:\d+(?:\.\d+){3}|(?:[\da-f]*:){2}[\da-f:.]*(?:%\w+)?)(?:\/\d+)?$/i;
