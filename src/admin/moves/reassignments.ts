@@ -111,9 +111,10 @@ function dangerOfCancelling(
   // The last replica leaves the ISR too (KIP-966), and Metadata does not tell which one that was.
   if (isr.length === 0) return 'no replica is in sync, so cancelling could lose records; start its brokers first';
   const isNew = (id: number): boolean => adding.includes(id);
-  return isr.some(isNew) && isr.every((id) => isNew(id) || silent.has(id))
+  if (adding.length === 0 || isr.some((id) => !isNew(id) && !silent.has(id))) return null;
+  return isr.some(isNew)
     ? 'only its new replicas are in sync, so cancelling would lose records; let a former one catch up first'
-    : null;
+    : 'no replica in sync answers, so cancelling could delete the last copy; start its brokers first';
 }
 
 /** Rejects unless moves that have ended have reached their brokers. The metadata of a broker may need a moment for that. */

@@ -5,11 +5,11 @@ import { ClusterClient } from '../../../src/admin/cluster_client.ts';
 import { planMoves, startMoves } from '../../../src/admin/moves/plans.ts';
 import { cancelMoves } from '../../../src/admin/moves/reassignments.ts';
 
-/** Brokers 1 and 2 have `t-0` in sync. Broker 2 is silent, but not fenced yet. */
-function clusterWithSilentBroker(): ClusterClient {
+/** Brokers 1 and 2 have `t-0`. Broker 2 is silent, but not fenced yet. */
+function clusterWithSilentBroker(isrNodes = [1, 2]): ClusterClient {
   const brokers = [1, 2].map((brokerId) => ({ brokerId, isFenced: false }));
   const response = { errorCode: 0, brokers, topics: [], results: [], responses: [], nodes: [], otherNodes: [] };
-  const partitions = [{ partitionIndex: 0, leaderId: 1, replicaNodes: [1, 2], isrNodes: [1, 2] }];
+  const partitions = [{ partitionIndex: 0, leaderId: 1, replicaNodes: [1, 2], isrNodes }];
   const parts = {
     options: {},
     learn() {},
@@ -31,4 +31,5 @@ test('the last copy is not left to a broker that does not answer', async () => {
   deepEqual(partitions[0]!.replicas, [1]);
   const move = { topic: 't', partition: 0, replicas: [1, 2], adding: [1], removing: [2] };
   match((await cancelMoves(cluster, [move])).partitions[0]!.error!, /cancelling would lose records/);
+  match((await cancelMoves(clusterWithSilentBroker([2]), [move])).partitions[0]!.error!, /could delete the last copy/);
 });
