@@ -11,10 +11,10 @@ import {
 } from '../../../admin/live/findings.ts';
 import type { ClusterEvent, Rates, Summary, TopicRow } from '../../../admin/shapes/live.ts';
 import type { MetadataImage } from '../../../metadata/metadata_image.ts';
-import type { TopicImage } from '../../../metadata/topic_image.ts';
+import { OFFSETS_TOPIC, type TopicImage } from '../../../metadata/topic_image.ts';
 import { CLUSTER, Operation, Resource } from '../../../security/authorizer/operations.ts';
 import { counter } from '../../../shared-memory/counters.ts';
-import { ReplicaNumbers } from '../../../shared-memory/partition_columns.ts';
+import { PartitionState, ReplicaNumbers } from '../../../shared-memory/partition_columns.ts';
 import type { ObservedNode } from '../../observed_node.ts';
 import { inheritedMinInSync, minInSyncOf } from '../../samples/min_in_sync.ts';
 import type { ApiUser } from '../route.ts';
@@ -40,8 +40,18 @@ export class UserView {
     this.#user = user;
     this.findings = findings;
     this.seesCluster = user.may(Operation.Describe, Resource.Cluster, CLUSTER);
-    const missing = distinctNodes(fencedNodes(brokersOf(node)), findings?.missing ?? []);
+    const missing = distinctNodes(fencedNodes(brokersOf(node)), findings?.missing ?? [], this.#missingCoordinators());
     this.state = { isPending: findings === null, missing };
+  }
+
+  /** No node reports the groups of a log without a leader, even if all nodes answer. */
+  #missingCoordinators(): Summary['missing'] {
+    const state = new PartitionState();
+    const why = `a partition of ${OFFSETS_TOPIC} has no leader`;
+    return [...(this.#image.topicByName(OFFSETS_TOPIC)?.slots ?? [])].flatMap((slot) => {
+      const isOffline = slot >= 0 && this.#node.columns.read(slot, state) && state.leader < 0;
+      return isOffline ? state.replicas.map((nodeId) => ({ nodeId, why })) : [];
+    });
   }
 
   /** Returns the groups, each with the topics that the user may see. */

@@ -1,0 +1,19 @@
+import { deepEqual } from 'node:assert/strict';
+import { test } from 'node:test';
+import { UserView } from '../../../../src/http/api/live/user_view.ts';
+import type { ApiUser } from '../../../../src/http/api/route.ts';
+import type { ObservedNode } from '../../../../src/http/observed_node.ts';
+
+test('a view is incomplete while a log of groups has no leader, although no broker is down', () => {
+  const partitions = [
+    { leader: 1, replicas: [1] },
+    { leader: -1, replicas: [2] },
+  ];
+  const node = {
+    config: {},
+    image: () => ({ cluster: { brokers: new Map() }, topicByName: () => ({ slots: [0, 1] }) }),
+    columns: { read: (slot: number, state: object) => Object.assign(state, partitions[slot]) },
+  } as unknown as ObservedNode;
+  const { state } = new UserView(node, { may: () => true } as unknown as ApiUser, null);
+  deepEqual(state.missing, [{ nodeId: 2, why: 'a partition of __consumer_offsets has no leader' }]);
+});
