@@ -3,7 +3,7 @@ import type { ClusterClient } from './cluster_client.ts';
 import { committedOffsets } from './group_offsets.ts';
 import { findGroup } from './groups.ts';
 import { offsetsAt } from './offsets.ts';
-import { chosenPartitions, comparePartitions, existingTopics, partitionName } from './partitions.ts';
+import { chosenPartitions, comparePartitions, existingTopics, mayHideTopics, partitionName } from './partitions.ts';
 import type { ResetPlan, ResetRequest } from './shapes/groups.ts';
 import type { TopicPartition } from './shapes/topics.ts';
 
@@ -59,7 +59,11 @@ export async function planReset(cluster: ClusterClient, { id, to, topics }: Rese
       note,
     };
   });
-  return { id, members: group?.members.length ?? 0, offsets };
+  const isPartial = topics === undefined && (await mayHideTopics(cluster));
+  const warnings = isPartial
+    ? [`this leaves out any offsets of group ${sourceId} in topics that you may not describe`]
+    : [];
+  return { id, members: group?.members.length ?? 0, offsets, warnings };
 }
 
 /** Returns each chosen partition once, in order. Rejects if one does not exist. */

@@ -132,6 +132,7 @@ export const resetPlan = v.object({
       note: v.nullable(v.string()),
     }),
   ),
+  warnings: v.array(v.string()),
 });
 export type ResetPlan = v.InferOutput<typeof resetPlan>;
 

@@ -4,13 +4,14 @@ import type { ClusterClient } from '../../admin/cluster_client.ts';
 import { committedOffsets, deleteOffsets, setOffsets } from '../../admin/group_offsets.ts';
 import { partitionsOfChoices, planReset } from '../../admin/group_reset.ts';
 import { deleteGroup, existingGroup, stillInUse } from '../../admin/groups.ts';
-import { partitionName } from '../../admin/partitions.ts';
+import { mayHideTopics, partitionName } from '../../admin/partitions.ts';
 import type { ResetPlan, ResetRequest } from '../../admin/shapes/groups.ts';
 import { countText } from '../../base/figures.ts';
 import { visibleText } from '../../base/visible_text.ts';
 import { moment, numberList, wholeNumber } from '../common/argument_parsers.ts';
 import { addClientOptions, type ParsedClientOptions } from '../common/client_arguments.ts';
 import { addYesOption, withCluster, type Report, type Session } from '../common/cluster_command.ts';
+import { warningText } from '../common/command_result.ts';
 import { addConfigOptions, changeConfigs, type ConfigOptions } from '../common/config_command.ts';
 import type { CommandContext } from '../common/entry.ts';
 import { listing, type Column } from '../common/listing.ts';
@@ -54,10 +55,11 @@ export function addReset(noun: Command, context: CommandContext): void {
     withCluster(options, context, async (cluster, session) => {
       const plan = await planReset(cluster, { id, to: targetOf(options), topics: options.topic });
       const text = listing(plan.offsets, PLAN_COLUMNS, '');
-      const warnings = plan.members === 0 ? [] : [stillInUse(id).message];
+      const warnings = plan.members === 0 ? plan.warnings : [...plan.warnings, stillInUse(id).message];
       if (options.dryRun) return { text, facts: plan, warnings, note: 'Nothing was changed.\n' };
       if (plan.members > 0) throw stillInUse(id);
       const what = `${countText(plan.offsets.length, 'offset')} of group ${id}`;
+      for (const warning of warnings) session.output.complain(warningText(warning));
       await session.confirm(`Set ${what}?`, text);
       await setOffsets(cluster, plan);
       return { text: `${options.yes ? text : ''}Set ${visibleText(what)}.\n`, facts: plan };
@@ -95,6 +97,7 @@ export function addDelete(noun: Command, context: CommandContext): void {
         }
         effect += `Group ${visibleText(id)} has ${countText((await committedOffsets(cluster, id)).length, 'offset')}.\n`;
       }
+      if (await mayHideTopics(cluster)) effect += 'Any offsets in topics that you may not describe are deleted too.\n';
       await session.confirm(`Delete ${countText(ids.length, 'group')} with all offsets?`, effect);
       for (const id of ids) {
         session.print({ facts: await deleteGroup(cluster, id), text: `Deleted group ${visibleText(id)}.\n` });

@@ -139,6 +139,8 @@ describe('ACLs, users and quotas', { timeout: 2 * hangLimitMs }, () => {
     await admin.expect('group reset other -t mail --to-latest -y');
     await bob.expect('group reset own -t mail --to-latest -y');
     await bob.expect('group lag', /^.*\nown .*\n$/);
+    await bob.refuses('group reset own --to-earliest', /leaves out any offsets of group own[^]*add --yes/);
+    await bob.refuses('group delete own', /may not describe are deleted too[^]*add --yes/);
     for (const line of ['group describe other', 'group delete own -y', 'acl list', 'user list', 'quota list']) {
       await bob.refuses(line, /AUTHORIZATION_FAILED/);
     }

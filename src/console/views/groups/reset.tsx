@@ -5,7 +5,7 @@ import type { GroupOffsets, ResetPlan, ResetRequest } from '../../../admin/shape
 import { countText } from '../../../base/figures.ts';
 import { Change } from '../../parts/change.tsx';
 import { Choice, Field, momentIn, MomentField, PartitionsField, partitionsIn, useForm } from '../../parts/fields.tsx';
-import { Notice } from '../../parts/layout.tsx';
+import { Notice, Warnings } from '../../parts/layout.tsx';
 import { type Column, Excerpt, figure } from '../../parts/table.tsx';
 import { count, digits, Name, UNKNOWN } from '../../parts/text.tsx';
 import { send } from '../../state/api.ts';
@@ -91,7 +91,7 @@ export function ResetOffsets(given: { id?: string; topic?: string; partition?: n
   );
 }
 
-function Effect({ members, offsets }: ResetPlan): VNode {
+function Effect({ members, offsets, warnings }: ResetPlan): VNode {
   return (
     <>
       {members > 0 && (
@@ -99,6 +99,7 @@ function Effect({ members, offsets }: ResetPlan): VNode {
           The group has {countText(members, 'member')}. Stop its consumers before you set these offsets.
         </Notice>
       )}
+      <Warnings of={warnings} />
       <Excerpt label="offsets" rows={offsets} columns={COLUMNS} />
     </>
   );
