@@ -174,7 +174,10 @@ suite('validation of dynamic configs', () => {
   });
 
   test('a refusal says how the value can be changed', () => {
-    match(problem({ 'log.retention.hours': '5' })!, /\[log\.retention\.hours\]; set log\.retention\.ms instead, converted to milliseconds$/);
+    match(
+      problem({ 'log.retention.hours': '5' })!,
+      /\[log\.retention\.hours\]; set log\.retention\.ms instead, converted to milliseconds$/,
+    );
     match(problem({ 'log.roll.hours': '5', 'num.partitions': '2' })!, /; change the start file and restart the node$/);
     match(problem({ 'offsets.retention.minutes': '5' })!, /; change the start file and restart the node$/);
   });
