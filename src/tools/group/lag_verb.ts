@@ -69,6 +69,10 @@ function reportOf(
     ...above.map(({ id, lagRecords }) => `the lag of group ${id} is ${lagRecords}, which is above ${failAbove}`),
     ...(failAbove === Infinity ? [] : items.flatMap((group) => doubtsAbout(group, isNamed))),
   ];
+  // Brokers hide what a user may not describe, so a check without these rights would pass for ever.
+  if (failAbove !== Infinity && warnings.length === 0 && items.every(({ partitions }) => partitions.length === 0)) {
+    warnings.push('no lag is known: no group has offsets, or this user lacks Describe on the groups or their topics');
+  }
   const text = isNamed ? partitionsText(items) : totalsText(items, topic);
   return {
     text: items.length === 0 && missing.length > 0 ? '' : text,

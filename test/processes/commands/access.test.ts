@@ -137,7 +137,9 @@ describe('ACLs, users and quotas', { timeout: 2 * hangLimitMs }, () => {
     const bob = loginOf('bob', 'word');
     await logsIn(bob);
     await admin.expect('group reset other -t mail --to-latest -y');
+    await bob.expect('group lag --fail-above 0', /no lag is known/, 1);
     await bob.expect('group reset own -t mail --to-latest -y');
+    await bob.expect('group lag --fail-above 0');
     await bob.expect('group lag', /^.*\nown .*\n$/);
     await bob.refuses('group reset own --to-earliest', /leaves out any offsets of group own[^]*add --yes/);
     await bob.refuses('group delete own', /may not describe are deleted too[^]*add --yes/);
