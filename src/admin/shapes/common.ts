@@ -4,7 +4,9 @@ export const wholeNumber = (min: number, max: number) =>
   v.pipe(v.number(), v.integer(), v.minValue(min), v.maxValue(max));
 /** The number of a partition, or the id of a node. */
 export const index = wholeNumber(0, 2 ** 31 - 1);
-/** An offset, or a time in milliseconds since 1970. */
+/** Milliseconds since 1970, up to the year 2286. A time in microseconds would be later than all records, and select them all. */
+export const moment = wholeNumber(0, 10 ** 13 - 1);
+/** An offset, or the timestamp of a record. */
 export const position = wholeNumber(0, Number.MAX_SAFE_INTEGER);
 /** Null while it is not known. */
 export const figure = v.nullable(v.number());

@@ -1,6 +1,6 @@
 import * as v from 'valibot';
 
-import { figure, index, missingNode, position } from './common.ts';
+import { figure, index, missingNode, moment, position } from './common.ts';
 import { configEntry } from './configs.ts';
 
 export const topicPartitions = v.object({ topic: v.string(), partitions: v.array(v.number()) });
@@ -97,7 +97,7 @@ export const resetRequest = v.object({
   id: v.string(),
   to: v.variant('kind', [
     v.object({ kind: v.picklist(['earliest', 'latest']) }),
-    v.object({ kind: v.literal('time'), timeMs: position }),
+    v.object({ kind: v.literal('time'), timeMs: moment }),
     v.object({ kind: v.literal('offset'), offset: position }),
     v.object({ kind: v.literal('shift'), by: v.pipe(v.number(), v.safeInteger()) }),
     v.object({ kind: v.literal('group'), id: v.string() }),

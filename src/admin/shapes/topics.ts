@@ -1,6 +1,6 @@
 import * as v from 'valibot';
 
-import { index, missingNode, position, wholeNumber } from './common.ts';
+import { index, missingNode, moment, position, wholeNumber } from './common.ts';
 import { configEntry } from './configs.ts';
 
 export const topicName = v.pipe(v.string(), v.minLength(1), v.maxLength(249));
@@ -63,7 +63,7 @@ export const recordDeletion = v.object({
   topicId: v.optional(v.string()),
   /** All, if left out. */
   partitions: v.optional(v.array(index)),
-  before: v.union([v.literal('end'), v.strictObject({ offset: position }), v.strictObject({ timeMs: position })]),
+  before: v.union([v.literal('end'), v.strictObject({ offset: position }), v.strictObject({ timeMs: moment })]),
   dryRun: v.optional(v.boolean()),
 });
 export type RecordDeletion = v.InferOutput<typeof recordDeletion>;

@@ -65,7 +65,7 @@ const TYPE_WORDS: Readonly<Record<string, string>> = {
   number: 'a number',
   boolean: 'true or false',
   Array: 'an array',
-  Object: 'an object',
+  Object: 'an object with the fields and limits that /api/v1/openapi.json gives',
 };
 
 export function hasBody({ method }: Pick<Declared<unknown, unknown>, 'method'>): boolean {
