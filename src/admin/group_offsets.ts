@@ -7,7 +7,15 @@ import { accepted, AdminError, rejectionOf } from './admin_error.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { atCoordinator, changeAtCoordinator } from './coordinators.ts';
 import { stillInUse } from './groups.ts';
-import { byTopic, checkedName, checkSameTopic, comparePartitions, existingTopics } from './partitions.ts';
+import { epochsBefore } from './offset_epochs.ts';
+import {
+  byTopic,
+  checkedName,
+  checkSameTopic,
+  comparePartitions,
+  existingTopics,
+  partitionName,
+} from './partitions.ts';
 import type { GroupOffsets } from './shapes/groups.ts';
 import type { TopicPartition } from './shapes/topics.ts';
 
@@ -47,12 +55,14 @@ export function committedOffsets(cluster: ClusterClient, id: string): Promise<Co
 
 /** Commits exactly these offsets for a group without members. It creates the group if necessary. */
 export async function setOffsets(cluster: ClusterClient, { id, offsets }: GroupOffsets): Promise<GroupOffsets> {
-  const topics = byTopic(offsets, ({ partition, offset }) => ({
-    partitionIndex: partition,
-    committedOffset: offset,
+  for (const { topic } of offsets) checkedName(topic);
+  const epochs = await epochsBefore(cluster, offsets);
+  const topics = byTopic(offsets, (one) => ({
+    partitionIndex: one.partition,
+    committedOffset: one.offset,
+    committedLeaderEpoch: epochs.get(partitionName(one)) ?? -1,
     committedMetadata: '',
   }));
-  for (const { name } of topics) checkedName(name);
   const planned = new Map(offsets.filter(({ topicId }) => topicId).map(({ topic, topicId }) => [topic, topicId]));
   await changeAtCoordinator(cluster, 'group', id, async (nodeId) => {
     for (const now of await existingTopics(cluster, [...planned.keys()])) checkSameTopic(now, planned.get(now.name));

@@ -14,6 +14,7 @@ test('a commit that has timed out stays in doubt, even if its coordinator is gon
     const cluster = {
       retrying: (work: () => Promise<void>) => work().catch(work),
       learn() {},
+      gather: () => ({ missing: [] }),
       metadata: () => ({ topics: [] }),
       askAny: () => ({ coordinators: [{ errorCode: lookups.shift() }] }),
       ask: () => ({ topics: [{ name: 't', partitions: [{ partitionIndex: 0, errorCode }] }] }),

@@ -1,0 +1,70 @@
+import { ErrorCode } from '../protocol/errors.ts';
+import {
+  offsetForLeaderEpochRequest,
+  offsetForLeaderEpochResponse,
+} from '../protocol/schema/23_offset_for_leader_epoch.ts';
+import type { ClusterClient } from './cluster_client.ts';
+import { listOffsets } from './offsets.ts';
+import { byTopic, partitionName } from './partitions.ts';
+import type { TopicPartition } from './shapes/topics.ts';
+
+interface Position extends TopicPartition {
+  readonly offset: number;
+}
+
+/** A binary search for the first epoch that ends at or behind the offset. */
+interface Search extends Position {
+  readonly leaderId: number;
+  low: number;
+  high: number;
+  found: number;
+}
+
+/**
+ * Returns the leader epoch of the record before each offset, by `partitionName`. With it, a consumer notices that an unclean
+ * election has replaced that record (KIP-320). A partition is left out if it has no such record, or its leader does not tell.
+ */
+export async function epochsBefore(
+  cluster: ClusterClient,
+  positions: readonly Position[],
+): Promise<Map<string, number>> {
+  const wanted = new Map(positions.map((one) => [partitionName(one), one]));
+  const metadata = await cluster.metadata([...new Set(positions.map(({ topic }) => topic))]);
+  const searches = metadata.topics.flatMap(({ name, partitions }) =>
+    partitions.flatMap(({ partitionIndex, leaderId, leaderEpoch }): Search[] => {
+      const one = wanted.get(`${name}-${partitionIndex}`);
+      return one === undefined || leaderId < 0 ? [] : [{ ...one, leaderId, low: 0, high: leaderEpoch, found: -1 }];
+    }),
+  );
+  const led = Map.groupBy(searches, ({ leaderId }) => leaderId);
+  await cluster.gather(led.keys(), (nodeId) => narrow(cluster, nodeId, led.get(nodeId)!));
+  const ended = searches.filter(({ low, high, found }) => low > high && found >= 0);
+  // To a leader, all epochs that it has forgotten end at the start of its log.
+  const { offsets: starts } = await listOffsets(cluster, ended, 'earliest', metadata);
+  const known = ended.filter(({ offset }, at) => offset > (starts[at]!.offset ?? Infinity));
+  return new Map(known.map((one) => [partitionName(one), one.found]));
+}
+
+/** Halves all searches with one request, until each has ended or failed. */
+async function narrow(cluster: ClusterClient, nodeId: number, searches: readonly Search[]): Promise<void> {
+  const open = new Map(searches.filter(({ low, high }) => low <= high).map((one) => [partitionName(one), one]));
+  if (open.size === 0) return;
+  const topics = byTopic(open.values(), (one) => ({ partition: one.partition, leaderEpoch: middleOf(one) }));
+  const request = { replicaId: -1, topics: topics.map(({ name, partitions }) => ({ topic: name, partitions })) };
+  const answered: Search[] = [];
+  for (const { topic, partitions } of (await cluster.ask(nodeId, EPOCH_ENDS, request)).topics) {
+    for (const { partition, errorCode, endOffset } of partitions) {
+      if (errorCode !== ErrorCode.NONE || endOffset < 0) continue;
+      const search = open.get(partitionName({ topic, partition }))!;
+      const epoch = middleOf(search);
+      if (endOffset < search.offset) search.low = epoch + 1;
+      else [search.found, search.high] = [epoch, epoch - 1];
+      answered.push(search);
+    }
+  }
+  return narrow(cluster, nodeId, answered);
+}
+
+const middleOf = ({ low, high }: Search): number => Math.floor((low + high) / 2);
+
+const EPOCH_ENDS = { request: offsetForLeaderEpochRequest, response: offsetForLeaderEpochResponse };

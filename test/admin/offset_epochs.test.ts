@@ -1,0 +1,34 @@
+import { deepEqual } from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ClusterClient } from '../../src/admin/cluster_client.ts';
+import { epochsBefore } from '../../src/admin/offset_epochs.ts';
+import { ErrorCode } from '../../src/protocol/errors.ts';
+
+/** Where each epoch ends in a log that starts at 10. Epochs 2 and 5 have records. */
+const ENDS = [10, 10, 20, 20, 20, 30, 30];
+
+async function epochBefore(offset: number, failingEpoch = -1): Promise<number | undefined> {
+  const response = (fields: object) => ({
+    topics: [{ name: 't', topic: 't', partitions: [{ partition: 0, partitionIndex: 0, ...fields }] }],
+  });
+  const cluster = {
+    options: {},
+    metadata: () => response({ leaderId: 1, leaderEpoch: ENDS.length - 1 }),
+    gather: async (ids: Iterable<number>, ask: (id: number) => Promise<void>) => ({
+      answers: await Promise.all(Array.from(ids, ask)),
+      missing: [],
+    }),
+    ask(_: number, _api: unknown, { topics }: { topics: [{ partitions: [{ leaderEpoch: number }] }] }) {
+      const { leaderEpoch } = topics[0].partitions[0];
+      const errorCode = leaderEpoch === failingEpoch ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.NONE;
+      return response({ errorCode, endOffset: ENDS[leaderEpoch], offset: 10, timestamp: -1 });
+    },
+  };
+  return (await epochsBefore(cluster as unknown as ClusterClient, [{ topic: 't', partition: 0, offset }])).get('t-0');
+}
+
+test('an offset gets the epoch of the record before it, and none if that is not known', async () => {
+  const epochs = await Promise.all([10, 11, 20, 21, 30, 31].map((offset) => epochBefore(offset)));
+  deepEqual(epochs, [undefined, 2, 2, 5, 5, undefined]);
+  deepEqual(await epochBefore(11, 2), undefined);
+});
