@@ -27,7 +27,8 @@ export function buildAuthorizer(
  *
  * 1. A super user may do everything.
  * 2. Until the ACLs are loaded, nobody else may do anything.
- * 3. If no ACL covers the resource, for whichever principal, `allow.everyone.if.no.acl.found` decides.
+ * 3. If no ACL covers the resource, for whichever principal, `allow.everyone.if.no.acl.found` decides. Unlike in Kafka, it
+ *    opens no delegation tokens: with those of others, every user could log in as a super user.
  * 4. An ACL that denies the operation to the client wins over all that allow it.
  * 5. The client needs an ACL that allows the operation, or one that implies it.
  *
@@ -42,8 +43,7 @@ class AclAuthorizer implements Authorizer {
   readonly #superUsers: ReadonlySet<string>;
   readonly #earlyListeners: readonly string[];
   readonly #nodePrincipal: string | null;
-  /** The operations that everybody may do with a resource that has no ACLs. */
-  readonly #withoutAcls: number;
+  readonly #allowsEveryoneWithoutAcl: boolean;
   readonly #index: AclIndex;
   readonly #audit: Pick<AuditLog, 'denied'>;
   readonly #isLoaded: () => boolean;
@@ -57,7 +57,7 @@ class AclAuthorizer implements Authorizer {
     this.#superUsers = new Set(config.superUsers);
     this.#earlyListeners = config.earlyListeners;
     this.#nodePrincipal = config.nodePrincipal ?? null;
-    this.#withoutAcls = config.allowsEveryoneWithoutAcl ? EVERY_OPERATION : 0;
+    this.#allowsEveryoneWithoutAcl = config.allowsEveryoneWithoutAcl;
     this.#index = index;
     this.#audit = audit;
     this.#isLoaded = isLoaded;
@@ -123,7 +123,7 @@ class AclAuthorizer implements Authorizer {
   #decide(session: Session, rights: ClientRights, resource: Resource, name: string): number {
     if (!this.#isLoaded()) return 0;
     const patterns = this.#index.patternsCovering(resource, name);
-    const allowed = patterns.length === 0 ? this.#withoutAcls : this.#allowedBy(patterns, session, rights);
+    const allowed = patterns.length === 0 ? this.#withoutAcls(resource) : this.#allowedBy(patterns, session, rights);
     if (name.length > REMEMBERED_NAME_LENGTH_MAX) return allowed;
     (rights.allowed[resource] ??= new Map()).set(name, allowed);
     this.#rememberedBytes += NAME_BYTES + 2 * name.length;
@@ -133,7 +133,7 @@ class AclAuthorizer implements Authorizer {
   /** Returns the operations that the client may do with at least one resource of a type. */
   #decideForSome(session: Session, rights: ClientRights, resource: Resource): number {
     const index = this.#index;
-    let allowed = index.patternsCoveringAll(resource, '').length === 0 ? this.#withoutAcls : 0;
+    let allowed = index.patternsCoveringAll(resource, '').length === 0 ? this.#withoutAcls(resource) : 0;
     for (const principal of [session.principal, EVERY_USER]) {
       for (const acls of index.of(principal).values()) {
         const { resourceType, patternType, resourceName } = acls[0]!;
@@ -147,6 +147,12 @@ class AclAuthorizer implements Authorizer {
       }
     }
     return allowed;
+  }
+
+  /** Returns the operations that everybody may do with a resource that has no ACLs. */
+  #withoutAcls(resource: Resource): number {
+    const givesLogins = resource === Resource.User || resource === Resource.DelegationToken;
+    return this.#allowsEveryoneWithoutAcl && !givesLogins ? EVERY_OPERATION : 0;
   }
 
   /** Returns the operations that the ACLs with these patterns allow the client, and do not deny. */

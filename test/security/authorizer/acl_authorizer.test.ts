@@ -63,6 +63,20 @@ test('until the ACLs are loaded only super users are served, and no denial of th
   deepEqual(answers(session), [true, true, true]);
 });
 
+test('the delegation tokens of others need an ACL, even if resources without one are open', () => {
+  const { authorizer, add } = setUp(true);
+  for (const [operation, resourceType, resourceName] of [
+    [Operation.CreateTokens, Resource.User, 'User:root'],
+    [Operation.DescribeTokens, Resource.User, 'User:bob'],
+    [Describe, Resource.DelegationToken, 'id'],
+  ] as const) {
+    equal(authorizer.allows(alice(), operation, resourceType, resourceName), false);
+    equal(authorizer.allowsSome(alice(), operation, resourceType), false);
+    add({ operation, resourceType, resourceName });
+    equal(authorizer.allows(alice(), operation, resourceType, resourceName), true);
+  }
+});
+
 test('an ACL with a prefix of one letter and the operation All applies, whether it allows or denies', () => {
   const { authorizer, add } = setUp();
   const acl = { resourceName: 'o', patternType: Pattern.Prefixed, operation: All };
