@@ -5,6 +5,7 @@ import { assert } from '../../base/assert.ts';
 import type { DocumentRequest, FetchedDocument } from '../../port/oauth.ts';
 import type { TlsSettings } from '../../port/tls.ts';
 import { TlsContext } from '../tls/context.ts';
+import { stampOf } from '../tls/stores.ts';
 
 const DOCUMENT_BYTES_MAX = 1024 * 1024;
 
@@ -26,8 +27,6 @@ export async function fetchDocument(request: DocumentRequest, closed: AbortSigna
     const response = await send(request, signal);
     return { status: response.statusCode ?? 0, text: await textOf(response) };
   } catch (error) {
-    // The stores may have been replaced since they were read.
-    if (request.tls !== null && (error as NodeJS.ErrnoException).code !== 'ECONNREFUSED') contexts.delete(request.tls);
     throw timeout.aborted ? new Error(`it took longer than ${request.timeoutMs} ms`) : error;
   }
 }
@@ -56,6 +55,8 @@ async function send(
   const request = process.getBuiltinModule('node:http').request(options);
   return new Promise((resolve, reject) => {
     request.on('response', resolve).on('error', reject);
+    // After the status 101, Node reports neither a response nor an error, and ignores the signal.
+    request.on('close', () => reject(new Error('the server has sent no document')));
     request.end(form && new URLSearchParams(form).toString());
   });
 }
@@ -79,13 +80,15 @@ function open(url: URL, tls: TlsSettings | null, signal: AbortSignal): Promise<S
   });
 }
 
-/** Decrypting a store can take tens of milliseconds. */
-const contexts = new WeakMap<TlsSettings, TlsContext>();
+/** Decrypting a store can take tens of milliseconds, so a context serves until its files change. */
+const contexts = new WeakMap<TlsSettings, { readonly stamp: string; readonly context: TlsContext }>();
 
 function contextOf(tls: TlsSettings): TlsContext {
-  const context = contexts.get(tls) ?? TlsContext.load(tls);
+  const stamp = `${stampOf(tls.keys)} ${stampOf(tls.trust)}`;
+  const known = contexts.get(tls);
+  const context = known?.stamp === stamp ? known.context : TlsContext.load(tls);
   if (typeof context === 'string') throw new Error(context);
-  contexts.set(tls, context);
+  contexts.set(tls, { stamp, context });
   return context;
 }
 

@@ -65,7 +65,8 @@ function tokenIn({ status, text }: FetchedDocument, { clock, kernels }: OAuthPor
   const token = body['access_token'] ?? body['id_token'];
   if (typeof token !== 'string' || !isBearerToken(token)) return 'the response has no access_token';
   // A duration is right even if the clocks differ, so it comes first.
-  const statedMs = 1000 * Number(body['expires_in']);
+  const stated = body['expires_in'];
+  const statedMs = typeof stated === 'number' || typeof stated === 'string' ? 1000 * Number(stated) : NaN;
   if (statedMs > 0 && Number.isFinite(statedMs)) return { token, lifetimeMs: statedMs };
   const expiresWallMs = timeMsOf(parseJwt(token, kernels)?.claims ?? {}, 'exp');
   return { token, lifetimeMs: expiresWallMs === null ? UNKNOWN_LIFETIME_MS : expiresWallMs - clock.wallMs() };

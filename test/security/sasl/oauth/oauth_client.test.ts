@@ -90,6 +90,14 @@ test('a token that a server refuses is replaced early', async () => {
   assert.equal(await login(), 'User:node');
 });
 
+test('a lifetime that is neither a number nor a text is ignored', async () => {
+  await using issuer = await Issuer.start();
+  const login = await logins(issuer, issuer.clientConfigs('node'));
+  const body = { access_token: issuer.keys[0]!.token(), expires_in: { toString: 1 } };
+  issuer.respond = (response) => response.end(JSON.stringify(body));
+  assert.equal(await login(), 'User:alice');
+});
+
 test('a wrong secret is reported without any secret', async () => {
   await using issuer = await Issuer.start();
   const login = await logins(issuer, {

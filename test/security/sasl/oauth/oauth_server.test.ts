@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { createAuthority, issueCertificate } from '../../../../src/platform/tls/certificates.ts';
 import type { ServerExchange } from '../../../../src/security/sasl/mechanism.ts';
@@ -167,6 +170,7 @@ test('while the issuer is away its keys serve until their maximum age, and again
   const outages: NonNullable<Issuer['respond']>[] = [
     (response) => response.writeHead(503).end(),
     (response) => response.destroy(),
+    (response) => response.writeHead(101, { connection: 'upgrade', upgrade: 'h2c' }).end(),
     (response) => response.end('<html>'),
     (response) => response.end('{"keys":[null]}'),
     (response) => response.writeHead(302, { location: `${shared.url}/keys` }).end(),
@@ -213,6 +217,21 @@ test('an issuer with a private CA is trusted only by the options of the login mo
     );
     assert.match(await outcome(await listen(issuer.listenerConfigs, options), issuer.keys[0]!.token()), expected);
   }
+});
+
+test('an authority that was removed from the trust store vouches for no further keys', async () => {
+  const removed = await createAuthority({ subject: 'CN=removed', validDays: 1 });
+  const kept = await createAuthority({ subject: 'CN=kept', validDays: 1 });
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'millrace-oauth-'));
+  const path = join(directory.path, 'ca.pem');
+  writeFileSync(path, `${removed.certificate}\n${kept.certificate}`);
+  await using issuer = await Issuer.start(
+    await issueCertificate(removed, { subject: 'CN=i', hosts: ['127.0.0.1'], validDays: 1 }),
+  );
+  const begin = await listen(issuer.listenerConfigs, { 'ssl.truststore.location': path });
+  writeFileSync(path, kept.certificate);
+  issuer.keys = [rsaKey];
+  assert.match(await outcome(begin, rsaKey.token()), /no key that fits/);
 });
 
 test('unsigned tokens are accepted only with the flag and without keys', async () => {
