@@ -12,11 +12,13 @@ import { isUsable } from './replica_placer.ts';
  * Why a partition cannot leave a broker:
  *
  * - `last copy`: it has no leader, and only brokers that leave may have all its records.
+ * - `other copy`: this broker's records are given up, but not those of another broker that leaves.
  * - `no leader`: it has no leader, and a broker that stays is down.
+ * - `offline copy`: it has no leader, and its replica on a running broker that stays is offline.
  * - `no broker`: all other brokers have it already, are full or are not available.
  * - `broker down`: its move has begun, and waits for a broker that is down.
  */
-export type Obstacle = 'last copy' | 'no leader' | 'no broker' | 'broker down';
+export type Obstacle = 'last copy' | 'other copy' | 'no leader' | 'offline copy' | 'no broker' | 'broker down';
 
 /** The partitions that wait for one reason. */
 interface HeldPartitions {
@@ -43,6 +45,8 @@ export interface EvacuationRules {
   readonly isStaying: (brokerId: number) => boolean;
   /** Whether the operator has told a broker to leave. */
   readonly isLeaving: (brokerId: number) => boolean;
+  /** Whether the operator has called a leaving broker lost, with `--accept-data-loss`. */
+  readonly isLost: (brokerId: number) => boolean;
   /** Whether the operator accepts the loss of a partition's records. Asked once for each `last copy`. */
   readonly isGivenUp: (topic: TopicImage, partition: number) => boolean;
 }
@@ -153,13 +157,17 @@ class EvacuationPlan {
   }
 
   #withoutLeader(topic: TopicImage, partition: number, replicas: readonly number[]): void {
-    const { isLeaving, isGivenUp } = this.#rules;
-    const staying = replicas.filter((id) => id !== this.#brokerId && !isLeaving(id));
+    const { isLeaving, isLost, isGivenUp } = this.#rules;
+    const lost = this.#cluster.partition(topic, partition)!;
+    const absent = replicas.filter((id) => id !== this.#brokerId && !this.#hasWorkingReplica(id, lost));
+    const staying = absent.filter((id) => !isLeaving(id));
     const down = staying.filter((id) => !isActive(this.#cluster.brokers.get(id)));
     if (down.length > 0) return this.#hold('no leader', topic.name, partition, down);
+    if (staying.length > 0) return this.#hold('offline copy', topic.name, partition, staying);
     if (!isGivenUp(topic, partition)) return this.#hold('last copy', topic.name, partition, []);
+    const awaited = absent.filter((id) => !isLost(id));
+    if (awaited.length > 0) return this.#hold('other copy', topic.name, partition, awaited);
     if (this.#uncopied >= UNCOPIED_MAX) return;
-    const lost = this.#cluster.partition(topic, partition)!;
     if (replicas.some((id) => this.#hasWorkingReplica(id, lost))) append(this.#elections, topic.name, partition);
     else if (!this.#move(lost, this.#brokerId, false)) return this.#findsNoBroker(topic.name, partition, replicas);
     this.#uncopied++;

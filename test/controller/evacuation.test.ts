@@ -3,6 +3,7 @@ import { suite, test } from 'node:test';
 import { ImageView } from '../../src/controller/cluster_view.ts';
 import { planEvacuation, type EvacuationRules } from '../../src/controller/evacuation.ts';
 import { Reassignments } from '../../src/controller/reassignments.ts';
+import { LOST_DIRECTORY } from '../../src/metadata/cluster_image.ts';
 import type { MetadataRecord } from '../../src/metadata/records.ts';
 import { resolveNode } from '../config/sources.ts';
 import { apply, imageWithColumns, NotedChanges, partition, topic, topicId } from '../metadata/metadata_fixture.ts';
@@ -38,7 +39,12 @@ const topicWith = (name: string, number: number, ...replicas: readonly number[][
   topic(name, topicId(number)),
   ...replicas.map((ids, index) => partition(topicId(number), index, 0, ids)),
 ];
-const nobody: EvacuationRules = { isStaying: () => true, isLeaving: () => false, isGivenUp: () => false };
+const nobody: EvacuationRules = {
+  isStaying: () => true,
+  isLeaving: () => false,
+  isLost: () => false,
+  isGivenUp: () => false,
+};
 
 /** The planned replicas, by partition. */
 const movesOf = ({ request }: ReturnType<typeof planEvacuation>) =>
@@ -140,5 +146,20 @@ suite('partitions that cannot move', () => {
     assert.deepEqual(obstaclesOf(planned), [['no leader', 1, 't-2', [2]]]);
     const both = planEvacuation(view, 3, { ...nobody, isLeaving: (id) => id === 2 });
     assert.deepEqual(obstaclesOf(both), [['last copy', 3, 't-0', []]]);
+  });
+
+  test('the offline replica of a broker that stays is not given up', () => {
+    const offline = partition(topicId(1), 0, 0, [3, 2], LOST_DIRECTORY, { leader: -1 });
+    const { view } = clusterOf({ 1: null, 2: null, 3: DOWN }, topic('t', topicId(1)), offline);
+    const planned = planEvacuation(view, 3, { ...nobody, isGivenUp: () => true });
+    assert.deepEqual([movesOf(planned), obstaclesOf(planned)], [{}, [['offline copy', 1, 't-0', [2]]]]);
+  });
+
+  test('the replica of another broker that leaves is given up only if that one is lost too', () => {
+    const { view } = clusterOf({ 1: null, 2: DOWN, 3: DOWN }, topic('t', topicId(1)), leaderless(0, [3, 2]));
+    const rules = { ...nobody, isLeaving: (id: number) => id !== 1, isGivenUp: () => true };
+    const planned = planEvacuation(view, 3, rules);
+    assert.deepEqual([movesOf(planned), obstaclesOf(planned)], [{}, [['other copy', 1, 't-0', [2]]]]);
+    assert.deepEqual(movesOf(planEvacuation(view, 3, { ...rules, isLost: () => true })), { 't-0': [1, 2] });
   });
 });

@@ -120,9 +120,9 @@ export class Decommissioning {
       return false;
     });
     const held = obstacles.get('last copy');
-    if (held === undefined) return 'Nothing is given up: no partition waits for this node alone.';
     this.#givenUp.set(nodeId, keys);
-    this.#described.delete(nodeId);
+    this.#described.clear();
+    if (held === undefined) return 'Nothing is given up: no partition waits for this node alone.';
     this.#options.log.warn('the operator gives up the records that are only on a leaving node', {
       node: nodeId,
       ...held.tally.fields,
@@ -147,6 +147,7 @@ export class Decommissioning {
     return planEvacuation(new ImageView(metadata.image, columns, config), nodeId, {
       isStaying: (id) => stateOf(id) === MemberState.ACTIVE,
       isLeaving: (id) => stateOf(id) === MemberState.LEAVING,
+      isLost: (id) => this.#givenUp.has(id),
       isGivenUp: isGivenUp ?? ((topic, partition) => givenUp?.has(keyOf(topic, partition)) === true),
     });
   }

@@ -12,6 +12,10 @@ export function describeObstacles(nodeId: number, obstacles: Evacuation['obstacl
           `no leader for ${partitions}, whose records may be only on this node: start it and let it leave again, or give ` +
           `them up with 'millrace leave --node ${nodeId} --accept-data-loss'`
         );
+      case 'other copy':
+        return `${down} may still have the records of ${partitions}: start it, or use --accept-data-loss for it too`;
+      case 'offline copy':
+        return `no leader for ${partitions}: repair or replace the disk of ${down} and restart it, or remove it too`;
       case 'no leader':
         return `no leader for ${partitions}: start ${down}, or remove it too`;
       case 'no broker':
@@ -65,6 +69,16 @@ const MESSAGES: ReadonlyMap<Obstacle, string> = new Map([
     'last copy',
     'a node cannot leave, because partitions have no leader and their records may be only there; start it and let it ' +
       'leave again, or give them up with millrace leave --node ID --accept-data-loss',
+  ],
+  [
+    'other copy',
+    'a node cannot leave, because partitions have no leader and other leaving nodes may have their records; start ' +
+      'these, or use --accept-data-loss for them too',
+  ],
+  [
+    'offline copy',
+    'a node cannot leave, because partitions have no leader while their replicas on other nodes are offline; repair or ' +
+      'replace the disks of these and restart them, or remove them too',
   ],
   [
     'no leader',
