@@ -188,7 +188,8 @@ function rejection(errorCode: ErrorCode): DecisionRejection {
   return { errorCode, errorMessage: '' };
 }
 
-const NEVER = 2n ** 63n - 1n;
+/** A Millrace without security takes a record with a later time for malformed, and stops. */
+const NEVER = BigInt(Number.MAX_SAFE_INTEGER);
 const HMAC_BYTES = 64;
 const TOKENS_MAX = 50_000;
 const TOKENS_OF_OWNER_MAX = 10_000;

@@ -97,11 +97,12 @@ test('a token for another user needs CreateTokens on that user', () => {
   deepEqual([token.owner, token.requester], ['User:bob', 'User:alice']);
 });
 
-test('a lifetime of 2⁶³−1 ms does not overflow into the past', () => {
+test('a lifetime of 2⁶³−1 ms ends at the latest time that older nodes can read', () => {
+  const latest = 2n ** 53n - 1n;
   const { create, renew, expire, sweep } = setUp({ lifetimeMsMax: Number(NEVER), renewalMsMax: Number(NEVER) });
-  equal(create(5, { maxLifetimeMs: NEVER }), NEVER);
+  equal(create(5, { maxLifetimeMs: NEVER }), latest);
   sweep(6);
-  deepEqual([renew(7, NEVER), expire(8, NEVER)], [NEVER, NEVER]);
+  deepEqual([renew(7, NEVER), expire(8, NEVER)], [latest, latest]);
 });
 
 test('the sweep removes only the tokens that have expired', () => {
