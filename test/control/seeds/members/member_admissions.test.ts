@@ -17,7 +17,16 @@ test('a lost controller without a broker is active again when it fetches, or lea
     [3, 1000],
   ]);
   const registered = registeredNodes(metadata as unknown as ClusterMetadata, lastFetches, 10_000, 'PLAINTEXT');
-  apply(image, new MemberUpkeep({ plan: () => [] } as never).plan(image, member(1), registered, 10_000, 0));
+  apply(
+    image,
+    new MemberUpkeep({ plan: () => [], differsFrom: () => false } as never).plan(
+      image,
+      member(1),
+      registered,
+      10_000,
+      0,
+    ),
+  );
   assert.deepEqual(
     Array.from(image.nodes.values(), ({ state }) => state),
     [MemberState.ACTIVE, MemberState.ACTIVE, MemberState.LOST, MemberState.LOST],
