@@ -49,6 +49,7 @@ export abstract class HeartbeatMember extends Member {
     const { stamp } = this;
     const sentMs = this.stage.world.nowMs;
     const isFull = this.#isFull;
+    const hasExpression = this.instance.subscription.regex !== '';
     this.#endCallbackIfDue();
     const reported = this.#callback?.reported ?? [...this.owned.values()];
     const owned = isFull || this.#mustReport ? reported : null;
@@ -56,8 +57,8 @@ export abstract class HeartbeatMember extends Member {
     if (this.#callback !== null && owned !== null) this.stage.count('report from before a gain');
     this.#isFull = echo?.errorCode !== ErrorCode.NONE;
     if (echo === null || RETRIABLE.includes(echo.errorCode)) return;
-    const resubscribesInCallback = this.#callback !== null && stamp !== this.instance.announced;
-    if (echo.errorCode !== ErrorCode.NONE) return this.#recover(echo.errorCode, isFull || resubscribesInCallback);
+    const mayAwaitMatches = this.#callback !== null && hasExpression && stamp !== this.instance.announced;
+    if (echo.errorCode !== ErrorCode.NONE) return this.#recover(echo.errorCode, isFull || mayAwaitMatches);
     this.instance.announced = stamp;
     this.#follow(echo);
     // A revocation does not wait for a topic that the expression has ceased to match.

@@ -12,6 +12,8 @@ export interface Goal {
   readonly target: Partitions;
   /** The partitions that the member keeps for now, whatever its target is. See `Confirmations`. */
   readonly unconfirmed: HeldPartitions;
+  /** The partitions that were revoked before the member confirmed them, as long as it has not answered. */
+  readonly dropped?: HeldPartitions;
   /** Whether the member still subscribes to a key. The target may be older than its subscription. */
   wants(key: string): boolean;
   /** Whether the member may not have a key that it wants. It then waits until that changes, or its target does. */
@@ -27,6 +29,17 @@ export interface Goal {
  * Returns `current` itself if nothing changes. The result shares `assigned` with `current` if that stays the same.
  */
 export function reconciled(current: CurrentAssignment, goal: Goal, reported: Reported): CurrentAssignment {
+  // Dropped partitions that are wanted again return to the member. In the record they would look like any other revocation, so
+  // a repeated report would free them.
+  const returning = new Map([...(goal.dropped ?? [])].filter(([key]) => goal.wants(key) && !goal.isWithheld(key)));
+  if (returning.size === 0) return nextStep(current, goal, reported);
+  const assigned = joined(current.assigned, returning);
+  const revoked = split(current.revoked, (key) => returning.get(key) ?? NOTHING).lost;
+  const unconfirmed = joined(goal.unconfirmed, returning);
+  return nextStep({ ...current, assigned, revoked }, { ...goal, unconfirmed }, reported);
+}
+
+function nextStep(current: CurrentAssignment, goal: Goal, reported: Reported): CurrentAssignment {
   const isRevoking = current.state === 'revoking' && mayHoldAny(reported, current.revoked);
   let keepsTooMuch = false as boolean;
   const { kept, lost } = split(current.assigned, (key) => {

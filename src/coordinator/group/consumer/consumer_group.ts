@@ -51,6 +51,10 @@ export class ConsumerGroup extends AssignedGroup<ConsumerMember, ConsumerGroupMe
     return this.#topics.has(topic) || this.#unmatched.size > 0;
   }
 
+  isUnmatched(expression: string): boolean {
+    return this.#unmatched.has(expression);
+  }
+
   keyOf({ id }: NamedTopic): string {
     return id;
   }

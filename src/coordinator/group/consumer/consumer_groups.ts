@@ -159,10 +159,17 @@ export class ConsumerGroups {
     const mayOust = instanceId !== null && group.speaksClassic(group.idOfInstance(instanceId) ?? memberId);
     const refusal = this.members.admit(group, request, reported, client, mayOust);
     if (refusal !== null) return refusal;
-    const member = memberAfter(group.members.get(memberId), request, client);
-    if (!isJoining && this.#mayTakeDropped(group, request, member, reported)) return DROPPED_UNCONFIRMED;
+    const old = group.members.get(memberId);
+    const member = memberAfter(old, request, client);
+    const mayBeRepeated = !isJoining && isComplete(request);
+    if (mayBeRepeated && this.#mayTakeDropped(group, memberId, member, reported)) return DROPPED_UNCONFIRMED;
     const failure = this.step(group, memberId, member, reported, isJoining, client);
     if (failure !== null) return failure;
+    // A search that ends later may match a dropped topic again. No record would then show that it was dropped.
+    const awaitsMatches = expressionOf(member) !== expressionOf(old) && group.isUnmatched(expressionOf(member));
+    if (awaitsMatches && before.state === 'revoking' && this.#mayTakeDropped(group, memberId, member, null)) {
+      return DROPPED_UNCONFIRMED;
+    }
     const current = group.currentOf(memberId);
     const { epoch, assigned } = current;
     const { heartbeatIntervalMs } = this.#options.cluster.consumerSettings(group.id);
@@ -179,12 +186,9 @@ export class ConsumerGroups {
    * Whether the member has unconfirmed partitions of a topic that it no longer wants. A report that is repeated after a failure does
    * not show that they are free. Waiting is no help, because the client may never list them. But it joins again only without them.
    */
-  #mayTakeDropped(group: ConsumerGroup, request: Heartbeat, member: ConsumerMember, reported: Reported): boolean {
-    const { state, assigned, revoked } = group.currentOf(request.memberId);
-    const old = group.members.get(request.memberId)!;
-    // After a further change of its subscription, no record would show that the topic was dropped.
-    const changesAgain = state === 'revoking' && reported === null && !isSameSubscription(old, member);
-    if (!changesAgain && !isComplete(request)) return false;
+  #mayTakeDropped(group: ConsumerGroup, memberId: string, member: ConsumerMember, reported: Reported): boolean {
+    const { assigned, revoked } = group.currentOf(memberId);
+    const old = group.members.get(memberId)!;
     return [assigned, revoked]
       .flatMap((held) => [...this.members.confirmations.heard(held, reported).keys()])
       .filter((id) => this.#options.topics.byId(id) !== undefined)

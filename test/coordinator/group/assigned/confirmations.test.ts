@@ -111,13 +111,27 @@ test('a repeated report frees a topic that was confirmed before or after it was 
   }
 });
 
-test('a member that subscribes again to an unconfirmed topic is fenced, unless it has answered the revocation', () => {
+test('a member that subscribes again to an unconfirmed topic is fenced only for a repeated report', () => {
   const errors = [{}, REPEATED, { topicPartitions: [] }].map((fields) => {
     const a = new ConsumerMachine().start('a');
     a.send({ subscribedTopicNames: [] });
     return a.send({ ...fields, subscribedTopicNames: [TOPIC] }).answer!.errorCode;
   });
-  deepEqual(errors, [ErrorCode.FENCED_MEMBER_EPOCH, ErrorCode.FENCED_MEMBER_EPOCH, ErrorCode.NONE]);
+  deepEqual(errors, [ErrorCode.NONE, ErrorCode.FENCED_MEMBER_EPOCH, ErrorCode.NONE]);
+});
+
+test('a member that drops an unconfirmed topic and wants it again keeps it until it has listed it, also over a load', () => {
+  const groups = new ConsumerMachine();
+  const [a, b] = [groups.start('a'), groups.start('b')];
+  for (const subscribedTopicNames of [[], ['other'], [TOPIC]]) {
+    equal(a.send({ subscribedTopicNames }).answer!.errorCode, ErrorCode.NONE);
+  }
+  groups.reload();
+  equal(a.send({ ...REPEATED, subscribedTopicNames: [TOPIC] }).answer!.errorCode, ErrorCode.NONE);
+  b.beat();
+  deepEqual(b.partitions, []);
+  for (const member of [a, a, b]) member.beat({ topicPartitions: member.owned });
+  deepEqual([a.partitions.length, b.partitions.length], [2, 2]);
 });
 
 test('a member need not confirm a deleted topic', () => {

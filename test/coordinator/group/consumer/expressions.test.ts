@@ -134,6 +134,15 @@ test('no offset expires before the first search for an expression has ended', ()
   equal(groups.fetched()!['topic-0-0'], undefined, 'other topics are not protected afterwards');
 });
 
+test('a member is fenced if a search that has not ended may match an unconfirmed topic that it has dropped', () => {
+  const errors = [new ConsumerMachine(), withManyTopics(new ConsumerMachine())].map((groups) => {
+    const a = groups.start('a');
+    a.send({ subscribedTopicNames: [] });
+    return a.send(ORDERS).answer!.errorCode;
+  });
+  deepEqual(errors, [ErrorCode.NONE, ErrorCode.FENCED_MEMBER_EPOCH]);
+});
+
 test('a search ends with its last subscriber, and gives its memory back', () => {
   const groups = withManyTopics(new ConsumerMachine({ bytesMax: 100_000 }));
   for (let round = 1; round <= 30; round++) {
