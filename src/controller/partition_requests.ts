@@ -29,6 +29,8 @@ export interface PartitionRequestsOptions {
   readonly config: NodeConfig;
   /** Null if this process is only a controller. */
   readonly ownBroker: OwnBroker | null;
+  /** Whether a node is leaving the cluster, has left it or is lost. */
+  readonly isGone: (nodeId: number) => boolean;
   /** Returns the replica that an unclean election should prefer, or −1. */
   readonly bestReplicaOf: (partition: PartitionOfTopic) => number;
   /** Called when an internal topic begins to get more replicas. */
@@ -245,7 +247,7 @@ export class PartitionRequests {
 
   #reassignments(state: DecidedState): Reassignments {
     const space = new BrokerSpace(state.replicaCounts, this.#options.config.storage.hostedPartitionsMax);
-    return new Reassignments(this.#view(state), space);
+    return new Reassignments(this.#view(state), space, this.#options.isGone);
   }
 
   #view({ image, columns }: DecidedState): ImageView {

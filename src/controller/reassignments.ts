@@ -43,10 +43,12 @@ export class Reassignments {
   readonly #cluster: ImageView;
   readonly #changes: PartitionChanges;
   readonly #space: BrokerSpace;
+  readonly #isGone: (nodeId: number) => boolean;
 
-  constructor(cluster: ImageView, space: BrokerSpace) {
+  constructor(cluster: ImageView, space: BrokerSpace, isGone: (nodeId: number) => boolean) {
     this.#cluster = cluster;
     this.#space = space;
+    this.#isGone = isGone;
     this.#changes = new PartitionChanges(cluster);
   }
 
@@ -129,7 +131,11 @@ export class Reassignments {
   ): PartitionTarget | DecisionRejection {
     const { state } = partition;
     if (replicas === null) return this.#cancelled(partition);
-    const problem = replicasProblem(replicas, (id) => this.#cluster.broker(id) !== undefined);
+    const problem = replicasProblem(
+      replicas,
+      (id) => this.#cluster.broker(id) !== undefined,
+      (id) => !state.replicas.includes(id) && this.#isGone(id),
+    );
     if (problem !== null) {
       return rejection(ErrorCode.INVALID_REPLICA_ASSIGNMENT, `The manual partition assignment includes ${problem}`);
     }

@@ -106,8 +106,8 @@ export class ReplicaPlacer {
   }
 
   #assignmentProblem(brokerIds: readonly number[], replicationFactor: number): string | null {
-    const { brokers } = this.#options.cluster;
-    const problem = replicasProblem(brokerIds, (id) => this.#alive.has(id) || brokers.has(id));
+    const { cluster, isGone } = this.#options;
+    const problem = replicasProblem(brokerIds, (id) => this.#alive.has(id) || cluster.brokers.has(id), isGone);
     if (problem !== null) return problem;
     if (brokerIds.length !== replicationFactor) {
       return `a partition with ${brokerIds.length} replica(s), but the others have ${replicationFactor}.`;
@@ -159,15 +159,20 @@ export function directoryOf(broker: Pick<BrokerImage, 'logDirectories'> | undefi
   return directories.length === 1 ? directories[0]! : ZERO_UUID;
 }
 
-/** Returns what is wrong with a list of replicas that a client has chosen, or null. */
+/**
+ * Returns what is wrong with a list of replicas that a client has chosen, or null. A node that has left still serves for a
+ * moment, and would take the records of a new replica with it.
+ */
 export function replicasProblem(
   brokerIds: readonly number[],
   isRegistered: (brokerId: number) => boolean,
+  isGone: (brokerId: number) => boolean,
 ): string | null {
   if (brokerIds.length === 0) return 'an empty replica list.';
   const known = new Set<number>();
   for (const id of brokerIds) {
     if (!isRegistered(id)) return `broker ${id}, but no such broker is registered.`;
+    if (isGone(id)) return `broker ${id}, which is leaving the cluster or is lost.`;
     if (known.has(id)) return `the broker ${id} more than once.`;
     known.add(id);
   }

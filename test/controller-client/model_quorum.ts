@@ -80,6 +80,7 @@ export class ModelController implements DecisionLog {
       clusterId: CLUSTER,
       ownBroker,
       kraftVersion: () => 1,
+      isGone: () => false,
       bestReplicaOf: (partition) => this.comparisons.bestReplicaOf(partition),
       silent: (brokerId) => this.silent.push(brokerId),
       minimumChanged: () => {},

@@ -94,7 +94,7 @@ suite('moving everything away from a broker', () => {
     const { image, columns, view } = clusterOf({ 1: null, 2: null, 3: null }, ...topicWith('t', 1, ...replicas));
     const first = planEvacuation(view, 3, nobody);
     assert.deepEqual([Object.keys(movesOf(first)).length, first.partitionsLeft], [20, 50]);
-    const { records } = new Reassignments(view, spaceFor()).plan(first.request!);
+    const { records } = new Reassignments(view, spaceFor(), () => false).plan(first.request!);
     assert.equal(apply(image, new NotedChanges(), ...records), null);
     const next = planEvacuation(new ImageView(image, columns, resolveNode('')), 3, nobody);
     assert.deepEqual([next.request, next.partitionsLeft], [null, 50]);

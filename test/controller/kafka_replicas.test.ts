@@ -51,7 +51,7 @@ function planChange(cluster: ImageView, fields: Fields): readonly [string, Metad
   if (replicas !== null && !(isComplete && isReassigning(partition))) {
     const wanted = replicas.filter((id) => removingReplicas?.includes(id) !== true);
     const topics = [{ name: partition.topic, partitions: [{ partitionIndex: partition.partition, replicas: wanted }] }];
-    const { records } = new Reassignments(cluster, spaceFor()).plan({
+    const { records } = new Reassignments(cluster, spaceFor(), () => false).plan({
       timeoutMs: 0,
       allowReplicationFactorChange: true,
       topics,

@@ -41,6 +41,7 @@ export function buildRequests(options: RequestsOptions): ControlRequests {
     clusterId,
     ownBroker: config.roles.includes('broker') ? { id: config.nodeId, incarnationId } : null,
     kraftVersion: () => metadata.kraftVersion,
+    isGone: (nodeId): boolean => members.isGone(nodeId),
     bestReplicaOf: options.bestReplicaOf,
     silent: (broker) => log.warn('a broker does not answer any more, and is fenced', { broker }),
     replicated: (topic, replicas) => log.info('an internal topic gets more replicas', { topic, replicas }),

@@ -3,11 +3,20 @@ import { test } from 'node:test';
 import { ErrorCode } from '../../../src/protocol/errors.ts';
 import { metadataRequest, metadataResponse } from '../../../src/protocol/schema/03_metadata.ts';
 import { createTopicsRequest, createTopicsResponse } from '../../../src/protocol/schema/19_create_topics.ts';
+import {
+  alterPartitionReassignmentsRequest,
+  alterPartitionReassignmentsResponse,
+} from '../../../src/protocol/schema/45_alter_partition_reassignments.ts';
 import { steadyDisk } from '../ports/disk_faults.ts';
 import { SeededCluster } from '../seeded_cluster.ts';
 import { World } from '../ports/world.ts';
 
 const CREATE_TOPICS = { request: createTopicsRequest, response: createTopicsResponse, version: 7 };
+const REASSIGN = {
+  request: alterPartitionReassignmentsRequest,
+  response: alterPartitionReassignmentsResponse,
+  version: 0,
+};
 const METADATA = { request: metadataRequest, response: metadataResponse, version: 12 };
 
 test('a lost node leaves as far as it can, names what only it had, and is gone when the operator gives that up', () => {
@@ -50,6 +59,12 @@ test('a lost node leaves as far as it can, names what only it had, and is gone w
   until('the new node has the vote', () => cluster.isWhole());
   assert.match(cluster.leave(first, lostId)!.note!, /21 partitions \(only-0, .*--accept-data-loss/);
   until('the others move', () => hasMoved('shared'));
+  const replicas = [cluster.membershipOf(first)!.nodeId, lostId];
+  const late = cluster.ask(first, CREATE_TOPICS, { topics: [topicOf('late', 1, replicas, [])], timeoutMs: 4000 });
+  assert.match(late!.topics[0]!.errorMessage!, /which is leaving/);
+  const back = [{ name: 'shared', partitions: [{ partitionIndex: 0, replicas }] }];
+  const moved = cluster.ask(first, REASSIGN, { topics: back, timeoutMs: 4000 });
+  assert.match(moved!.responses[0]!.partitions[0]!.errorMessage!, /which is leaving/);
   const isStall = (line: unknown): boolean => /cannot leave.*only-0/.test(JSON.stringify(line));
   until('the log says why', () => cluster.nodes.some(({ log }) => log.lines.some(isStall)));
   const { progress } = cluster.describe(first)!.nodes.find(({ nodeId }) => nodeId === lostId)!;
