@@ -16,7 +16,11 @@ export class ConsumerGroup extends AssignedGroup<ConsumerMember, ConsumerGroupMe
   readonly expressions = this.table(EXPRESSION, (expression, old, now) => {
     this.#countTopics(old?.topics, now?.topics);
     this.#noteMatched(expression, now !== undefined);
+    if (now === undefined) this.partlyMatched.delete(expression);
+    else this.partlyMatched.add(expression);
   });
+  /** The expressions whose lists may lack topics because of ACLs. No record has this, so only a search can rule it out. */
+  readonly partlyMatched = new Set<string>();
   /** How many members and expressions name each topic. */
   readonly #topics = new Map<string, number>();
   /** The members that have each expression. */

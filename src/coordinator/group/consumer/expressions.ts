@@ -164,6 +164,7 @@ export class Expressions {
     // No topic is added while a user is unknown, because the next search might take it away again.
     const candidates = areAll ? undefined : group.expressions.get(expression)?.topics;
     const topics = new Set<string>();
+    let hasAll = areAll;
     for (const topic of cluster.topicNames()) {
       yield 1 + (pattern.size * topic.length) / MATCH_STEPS_A_UNIT;
       if (!(candidates === undefined ? pattern.matches(topic) : hasName(candidates, topic))) continue;
@@ -172,6 +173,7 @@ export class Expressions {
         if (!cluster.mayDescribe(user, topic)) denied.push(user);
         yield 1;
       }
+      hasAll &&= denied.length === 0;
       if (denied.length === 0) {
         if (!this.#charge(search, objectBytes.entry)) return;
         topics.add(topic);
@@ -180,7 +182,12 @@ export class Expressions {
         rejections.rejected(group.id, { clientId, clientHost: address }, UNEQUAL_RIGHTS, { topic, principal });
       }
     }
-    if (users.length > 0) this.#store(search, [...topics], version);
+    if (users.length === 0) return;
+    this.#store(search, [...topics], version);
+    const stored = group.expressions.get(expression)?.topics;
+    if (stored === undefined) return;
+    if (hasAll && areSameNames(stored, [...topics])) group.partlyMatched.delete(expression);
+    else group.partlyMatched.add(expression);
   }
 
   /** Returns the different users of the subscribers. ACLs tell them apart by principal and address. */

@@ -143,6 +143,23 @@ test('a member is fenced if a search that has not ended may match an unconfirmed
   deepEqual(errors, [ErrorCode.NONE, ErrorCode.FENCED_MEMBER_EPOCH]);
 });
 
+test('no offset expires while an ACL keeps a topic out of an expression, also under a new coordinator', () => {
+  const groups = new ConsumerMachine({ retentionMs: 1000, checkIntervalMs: 2000 });
+  groups.addTopic('unread');
+  for (const topic of [TOPIC, 'unread']) groups.commit({ 0: 5 }, { topic });
+  groups.cluster.hidden.add(`User:guest ${TOPIC}`);
+  groups.start('a', ORDERS);
+  const guest = groups.start('guest', ORDERS, 'User:guest');
+  groups.settle();
+  groups.pass(2000);
+  groups.reload();
+  groups.pass(2000);
+  guest.leave();
+  groups.settle();
+  groups.pass(2000);
+  deepEqual(groups.fetched(), { [`${TOPIC}-0`]: 5 });
+});
+
 test('a search ends with its last subscriber, and gives its memory back', () => {
   const groups = withManyTopics(new ConsumerMachine({ bytesMax: 100_000 }));
   for (let round = 1; round <= 30; round++) {
