@@ -159,10 +159,23 @@ async function ownersOf(cluster: ClusterClient, open: readonly HangingTransactio
       }
     }
   }
-  if (open.every((one) => owners.has(producerKey(one))) || (await mayDescribeAllIds(cluster))) return owners;
+  if (open.every((one) => owners.has(producerKey(one)))) return owners;
+  if (before === null) await checkHiddenLog(cluster);
+  if (await mayDescribeAllIds(cluster)) return owners;
   throw new AdminError(
     'denied',
     "cannot tell which transactions hang without the right to describe the transactional id '*'",
+  );
+}
+
+/** Rejects if a coordinator may be missing unnoticed. Only Millrace reports an error while its log has no leader. */
+async function checkHiddenLog(cluster: ClusterClient): Promise<void> {
+  const [log] = (await cluster.metadata([TRANSACTION_LOG])).topics;
+  if (log?.errorCode !== ErrorCode.TOPIC_AUTHORIZATION_FAILED) return;
+  if ((await cluster.versionsOf(await cluster.anyBroker())).isMillrace) return;
+  throw new AdminError(
+    'denied',
+    `cannot tell which transactions hang without the right to describe the topic ${TRANSACTION_LOG}`,
   );
 }
 

@@ -79,6 +79,19 @@ test('nothing is said to hang, or aborted, while a coordinator has not heard of 
   await rejects(abortHanging(cutOff(), { topic: 't', partition: 0, startOffset: 5 }), /cannot tell/);
 });
 
+test("nothing is aborted in Apache Kafka by a user who cannot see whether the coordinators' log has leaders", async () => {
+  const hidden = { topics: [{ errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, partitions: [] }] };
+  const hiding = (isMillrace: boolean): ClusterClient =>
+    Object.assign(clusterOf(1), {
+      metadata: (names: string[]) => (names[0] === 't' ? clusterOf(1).metadata(names) : hidden),
+      askAny: () => ({ errorCode: 0, brokers: [{ brokerId: 1 }], transactionStates: [{ errorCode: 0 }] }),
+      anyBroker: () => 1,
+      versionsOf: () => ({ isMillrace }),
+    });
+  equal((await findHanging(hiding(true), { topic: 't' })).total, 1);
+  await rejects(abortHanging(hiding(false), { topic: 't', partition: 0, startOffset: 5 }), /describe the topic __tr/);
+});
+
 test('a transaction hangs if its coordinator is in another one of the same producer', async () => {
   for (const [transactionState, producerEpoch, hanging] of [
     ['Ongoing', 2, 1],
