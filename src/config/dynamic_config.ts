@@ -1,6 +1,6 @@
 import { parseAddressCaps } from './address_caps.ts';
 import type { DynamicConfigs } from './dynamic_configs.ts';
-import { tlsOfNode, withDynamicTls } from './dynamic_tls.ts';
+import { tlsOfNode, withDynamicTls, withOnlyDynamicTrust } from './dynamic_tls.ts';
 import { findDynamicKey, TOPIC_CONFIGS, type NumberKey, type TopicKeyName } from './keys.ts';
 import { readListenerKey } from './listener_keys.ts';
 import type { NodeConfig } from './node_config.ts';
@@ -121,8 +121,15 @@ function withTls(config: NodeConfig, { node }: DynamicConfigs, ignored: string[]
   const changed = new Map<string, ListenerTls>();
   for (const written of tlsOfNode(config)) {
     const tls = withDynamicTls(written, node);
-    if (typeof tls === 'string') ignored.push(`${tls}; the TLS configs of this listener in the metadata are ignored`);
-    else if (tls !== written) changed.set(tls.listener, tls);
+    if (typeof tls === 'string') {
+      const rest = withOnlyDynamicTrust(written, node);
+      changed.set(rest.listener, rest);
+      const exception = rest === written ? '' : ', except for ssl.truststore.* and ssl.client.auth';
+      const effect = rest.refusesClients
+        ? 'this listener refuses new connections until its TLS configs in the metadata are corrected'
+        : `the TLS configs of this listener in the metadata are ignored${exception}`;
+      ignored.push(`${tls}; ${effect}`);
+    } else if (tls !== written) changed.set(tls.listener, tls);
   }
   const update = <User extends { readonly tls: ListenerTls | null }>(user: User): User =>
     user.tls ? { ...user, tls: changed.get(user.tls.listener) ?? user.tls } : user;

@@ -29,6 +29,20 @@ export function withDynamicTls(written: ListenerTls, configs: ReadonlyMap<string
   return isOpened ? `${prefix}ssl.truststore.location or ssl.truststore.certificates must be set` : tls;
 }
 
+/**
+ * Returns the settings for a listener whose configs `withDynamicTls` has refused. Those that decide which clients get in
+ * still count, because the start file may trust an authority that they have removed. If these are faulty too, a listener
+ * that asks for certificates refuses all clients.
+ */
+export function withOnlyDynamicTrust(written: ListenerTls, configs: ReadonlyMap<string, string>): ListenerTls {
+  if (written.isFixed) return written;
+  const ofTrust = new Map([...configs].filter(([name]) => /ssl\.(?:truststore\.\w+|client\.auth)$/.test(name)));
+  const tls = withDynamicTls(written, ofTrust);
+  if (typeof tls !== 'string') return tls;
+  const clientAuth = changesOf(written, ofTrust).get('ssl.client.auth') ?? written.clientAuth;
+  return clientAuth.trim().toLowerCase() === 'none' ? written : { ...written, refusesClients: true };
+}
+
 /** Returns why this node could not serve with the changed configs, or null. Reads the stores whose configs change. */
 export function dynamicTlsProblem(
   config: NodeConfig,

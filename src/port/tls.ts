@@ -12,6 +12,8 @@ export interface TlsSettings {
   readonly trust: TrustSource | null;
   /** Whether a listener asks its clients for a certificate. One that is presented must always be trusted. */
   readonly clientAuth: 'none' | 'requested' | 'required';
+  /** Whether a listener lets no client in, because it cannot know which ones to trust. */
+  readonly refusesClients?: boolean;
   /** Whether a client checks that the server's certificate names the host to which it connects. */
   readonly checksHostName: boolean;
   /**

@@ -81,6 +81,21 @@ test('a store that is named at run time must lie in a directory that the start f
   }
 });
 
+test('a faulty config in the metadata lets no client in that the others have shut out', () => {
+  const outcome = (keys: string, trust: string, clientAuth: string) => {
+    const stored = dynamic({
+      'listener.name.a.ssl.keystore.location': keys,
+      'listener.name.a.ssl.truststore.location': trust,
+      'listener.name.a.ssl.client.auth': clientAuth,
+    });
+    const tls = new DynamicConfig(resolveNode(FILE)).effective(stored).config.listeners[0]!.tls!;
+    return tls.refusesClients ? 'nobody' : `${tls.clientAuth} ${(tls.trust as { path: string }).path}`;
+  };
+  assert.equal(outcome('/other/keys', '/etc/keys/new', 'required'), 'required /etc/keys/new');
+  assert.equal(outcome('/etc/keys/new', '/other/trust', 'required'), 'nobody');
+  assert.equal(outcome('/etc/keys/new', '/other/trust', 'none'), 'none /etc/keys/trust.jks');
+});
+
 test('the refusal of a relative store says that paths must be absolute', () => {
   const after = dynamic({ 'listener.name.a.ssl.keystore.location': 'new.jks' });
   assert.match(dynamicTlsProblem(resolveNode(FILE), dynamic({}), after, { checkTls: () => null })!, /absolute path/);

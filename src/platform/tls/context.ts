@@ -107,7 +107,7 @@ export class TlsContext {
 
   /** The server never listens. It is needed because a bare `TLSSocket` does not verify the certificates of clients. */
   #createServer(): Server {
-    const { clientAuth } = this.#settings;
+    const { clientAuth, refusesClients = false } = this.#settings;
     const server = lateTls().createServer({
       ...this.#options,
       requestCert: clientAuth !== 'none',
@@ -121,6 +121,7 @@ export class TlsContext {
       stream.on('error', () => {});
       const events = this.#eventsOf(stream);
       if (events === undefined) return void stream.destroy();
+      if (refusesClients) return events.failed('ssl.truststore.* or ssl.client.auth in the metadata is faulty');
       stream.allowHalfOpen = true;
       const certificate = stream.getPeerX509Certificate();
       if (certificate === undefined && clientAuth !== 'required') events.secured(stream, null);

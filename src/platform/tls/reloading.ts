@@ -20,6 +20,7 @@ export class TlsContexts {
       keys,
       trust,
       clientAuth,
+      settings.refusesClients,
       checksHostName,
       acceptsAnyServer,
       pins,

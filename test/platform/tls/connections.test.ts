@@ -163,6 +163,13 @@ for (const protocol of ['TLSv1.2', 'TLSv1.3']) {
   }
 }
 
+test('a listener that does not know whom to trust refuses clients with and without a certificate', async (t) => {
+  const { seenBy } = await serve(t, { ...ofServer, trust, clientAuth: 'requested', refusesClients: true });
+  for (const keys of [null, keysOf(await issue('CN=b'))]) {
+    assert.match(await seenBy('server', settings({ keys })), /in the metadata is faulty/);
+  }
+});
+
 test('clients that connect at once each get the subject of their own certificate', async (t) => {
   const { dial, accepted } = await serve(t, { ...ofServer, trust, clientAuth: 'required' });
   const all = await Promise.all(Array.from({ length: 12 }, (_, index) => issue(`CN=${index}`)));
