@@ -21,6 +21,8 @@ import type { TopicPartition } from './shapes/topics.ts';
 
 export interface CommittedOffset extends TopicPartition {
   readonly committed: bigint;
+  /** −1 if none was committed. */
+  readonly leaderEpoch: number;
 }
 
 /** Asks a coordinator for all offsets of some of its groups. Returns them by group. */
@@ -36,7 +38,9 @@ export async function fetchOffsets(
   });
   for (const { groupId, errorCode, topics } of groups) {
     const offsets = topics.flatMap(({ topic, partitions }) =>
-      partitions.flatMap(({ partition, committed }) => (committed < 0n ? [] : { topic, partition, committed })),
+      partitions.flatMap(({ partition, committed, leaderEpoch }) =>
+        committed < 0n ? [] : { topic, partition, committed, leaderEpoch },
+      ),
     );
     const isAnswered = errorCode === ErrorCode.NONE || errorCode === ErrorCode.GROUP_ID_NOT_FOUND;
     found.set(groupId, isAnswered ? offsets : rejectionOf({ errorCode }, `group ${groupId}`));

@@ -2,6 +2,7 @@ import { AdminError } from './admin_error.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { committedOffsets } from './group_offsets.ts';
 import { findGroup } from './groups.ts';
+import { epochEnds } from './offset_epochs.ts';
 import { offsetsAt } from './offsets.ts';
 import { chosenPartitions, comparePartitions, existingTopics, mayHideTopics, partitionName } from './partitions.ts';
 import type { ResetPlan, ResetRequest } from './shapes/groups.ts';
@@ -30,6 +31,15 @@ export async function planReset(cluster: ClusterClient, { id, to, topics }: Rese
   const atTime = to.kind === 'time' ? await offsetsAt(cluster, partitions, to.timeMs) : [];
   const starts = await offsetsAt(cluster, partitions, 'earliest');
   const ends = await offsetsAt(cluster, partitions, 'latest');
+  const chosen = new Set(to.kind === 'shift' || to.kind === 'group' ? partitions.map(partitionName) : []);
+  const continued = source.filter((one) => chosen.has(partitionName(one)));
+  // After an unclean election, a consumer goes back to the end of its epoch. It has not read the records that follow now.
+  const notes = new Map<string, string>();
+  for (const [name, end] of await cluster.retrying(() => epochEnds(cluster, continued))) {
+    if (end >= sourceOffsets!.get(name)!) continue;
+    sourceOffsets!.set(name, BigInt(end));
+    notes.set(name, `the log was cut at ${end} after the commit`);
+  }
   const wantedIn = (name: string, at: number): number | bigint => {
     if (to.kind === 'offset') return to.offset;
     if (to.kind !== 'shift' && to.kind !== 'group') {
@@ -44,7 +54,7 @@ export async function planReset(cluster: ClusterClient, { id, to, topics }: Rese
     const name = partitionName({ topic, partition });
     const [wanted, startOffset, endOffset] = [wantedIn(name, at), starts[at]!, ends[at]!];
     const offset = Math.max(startOffset, Math.min(Number(wanted), endOffset));
-    let note: string | null = null;
+    let note = notes.get(name) ?? null;
     if (wanted < startOffset) note = `${wanted} is before the start`;
     else if (wanted > endOffset) note = `${wanted} is beyond the end`;
     else if (to.kind === 'time' && offset === endOffset) note = 'no record is that new';

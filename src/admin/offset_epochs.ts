@@ -3,9 +3,10 @@ import {
   offsetForLeaderEpochRequest,
   offsetForLeaderEpochResponse,
 } from '../protocol/schema/23_offset_for_leader_epoch.ts';
+import { accepted, AdminError } from './admin_error.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { listOffsets } from './offsets.ts';
-import { byTopic, partitionName } from './partitions.ts';
+import { byTopic, partitionName, partitionsOf } from './partitions.ts';
 import type { TopicPartition } from './shapes/topics.ts';
 
 interface Position extends TopicPartition {
@@ -43,6 +44,29 @@ export async function epochsBefore(
   const { offsets: starts } = await listOffsets(cluster, ended, 'earliest', metadata);
   const known = ended.filter(({ offset }, at) => offset > (starts[at]!.offset ?? Infinity));
   return new Map(known.map((one) => [partitionName(one), one.found]));
+}
+
+/** Returns where each epoch ends in its leader's log, by `partitionName`. Leaves out the epochs that are not known. */
+export async function epochEnds(
+  cluster: ClusterClient,
+  epochs: readonly (TopicPartition & { readonly leaderEpoch: number })[],
+): Promise<Map<string, number>> {
+  const ends = new Map<string, number>();
+  const known = epochs.filter(({ leaderEpoch }) => leaderEpoch >= 0);
+  if (known.length === 0) return ends;
+  const metadata = await cluster.metadata([...new Set(known.map(({ topic }) => topic))]);
+  const leaders = new Map(metadata.topics.flatMap(partitionsOf).map((one) => [partitionName(one), one.leader]));
+  for (const [leader, led] of Map.groupBy(known, (one) => leaders.get(partitionName(one)) ?? null)) {
+    if (leader === null) throw new AdminError('unavailable', `${partitionName(led[0]!)} has no leader`);
+    const topics = byTopic(led, ({ partition, leaderEpoch }) => ({ partition, leaderEpoch }));
+    for (const { topic, partitions } of (await cluster.ask(leader, EPOCH_ENDS, { replicaId: -1, topics })).topics) {
+      for (const answer of partitions) {
+        const name = partitionName({ topic, partition: answer.partition });
+        if (accepted(answer, name).endOffset >= 0) ends.set(name, answer.endOffset);
+      }
+    }
+  }
+  return ends;
 }
 
 /** Halves all searches with one request, until each has ended or failed. */

@@ -116,7 +116,7 @@ async function deleteChosenOffsets(
   const chosen = new Set((await partitionsOfChoices(cluster, topics)).map(partitionName));
   const offsets = (await committedOffsets(cluster, id))
     .filter((one) => chosen.has(partitionName(one)))
-    .map((one) => ({ ...one, committed: String(one.committed) }));
+    .map(({ topic, partition, committed }) => ({ topic, partition, committed: String(committed) }));
   if (offsets.length === 0) throw new AdminError('not-found', `group ${id} has no offsets in these partitions`);
   const what = `${countText(offsets.length, 'offset')} of group ${id}`;
   await session.confirm(`Delete ${what}?`, listing(offsets, OFFSET_COLUMNS, ''));
