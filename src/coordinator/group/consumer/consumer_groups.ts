@@ -8,7 +8,7 @@ import type {
 } from '../../../protocol/schema/68_consumer_group_heartbeat.ts';
 import type { Encodable } from '../../../protocol/schema_language.ts';
 import type { Client } from '../../coordinator_kind.ts';
-import { listedBytes, MemberEpoch, partitionsOf, type Reported } from '../assigned/assignment.ts';
+import { listedBytes, MemberEpoch, partitionsOf, type HeldPartitions, type Reported } from '../assigned/assignment.ts';
 import { Descriptions, notFound } from '../assigned/descriptions.ts';
 import { rejection, type Rejection } from '../assigned/group_rules.ts';
 import { Members, type MembersOptions } from '../assigned/members.ts';
@@ -45,6 +45,8 @@ export class ConsumerGroups {
   readonly #options: ConsumerGroupsOptions;
   readonly #expressions: Expressions;
   readonly #reminders: Reminders;
+  /** The revoked partitions of members whose last report was ignored. Not every client sends another by itself. */
+  readonly #lackingReport = new WeakSet<HeldPartitions>();
   readonly #descriptions: Descriptions<DescribedConsumers>;
 
   constructor(options: ConsumerGroupsOptions) {
@@ -163,7 +165,11 @@ export class ConsumerGroups {
     const member = memberAfter(old, request, client);
     const mayBeRepeated = !isJoining && isComplete(request);
     if (mayBeRepeated && this.#mayTakeDropped(group, memberId, member, reported)) return DROPPED_UNCONFIRMED;
-    const failure = this.step(group, memberId, member, reported, isJoining, client);
+    // A report that comes with a drop is no answer to it. The client may begin to take the topic before it has the response.
+    const isPremature =
+      !isJoining && reported !== null && this.#hasUnwanted(group, [member], before.assigned, reported);
+    if (isPremature) this.members.confirmations.heard(before.revoked, reported);
+    const failure = this.step(group, memberId, member, isPremature ? null : reported, isJoining, client);
     if (failure !== null) return failure;
     // A search that ends later may match a dropped topic again. No record would then show that it was dropped.
     const awaitsMatches = expressionOf(member) !== expressionOf(old) && group.isUnmatched(expressionOf(member));
@@ -178,6 +184,8 @@ export class ConsumerGroups {
     if (mustSend && !isConfirmed) this.#reminders.sent(current);
     const knowsAssignment =
       !mustSend && (isConfirmed || !this.#reminders.isDue(before, current, 2 * heartbeatIntervalMs));
+    if (isPremature && current.state === 'revoking') this.#lackingReport.add(current.revoked);
+    else if (!mustSend && !knowsAssignment && this.#lackingReport.delete(current.revoked)) return REPORT_NEEDED;
     const assignment = knowsAssignment ? null : { topicPartitions: byTopicId(partitionsOf(assigned)) };
     return success(memberId, epoch, heartbeatIntervalMs, assignment);
   }
@@ -189,10 +197,14 @@ export class ConsumerGroups {
   #mayTakeDropped(group: ConsumerGroup, memberId: string, member: ConsumerMember, reported: Reported): boolean {
     const { assigned, revoked } = group.currentOf(memberId);
     const old = group.members.get(memberId)!;
-    return [assigned, revoked]
-      .flatMap((held) => [...this.members.confirmations.heard(held, reported).keys()])
+    return [assigned, revoked].some((held) => this.#hasUnwanted(group, [old, member], held, reported));
+  }
+
+  /** Whether an unconfirmed partition is of a topic that one of these versions of a member does not want. */
+  #hasUnwanted(group: ConsumerGroup, versions: ConsumerMember[], held: HeldPartitions, reported: Reported): boolean {
+    return [...this.members.confirmations.heard(held, reported).keys()]
       .filter((id) => this.#options.topics.byId(id) !== undefined)
-      .some((id) => [old, member].some((one) => this.#interest(group, one, id) === 'none'));
+      .some((id) => versions.some((one) => this.#interest(group, one, id) === 'none'));
   }
 
   #update(group: ConsumerGroup, id: string, old: ConsumerMember | undefined, now: ConsumerMember): Rejection | null {
@@ -253,6 +265,10 @@ function success(
   return { throttleTimeMs: 0, errorCode, errorMessage: null, memberId, memberEpoch, heartbeatIntervalMs, assignment };
 }
 
+const REPORT_NEEDED = rejection(
+  ErrorCode.COORDINATOR_NOT_AVAILABLE,
+  'Repeat the heartbeat with all that the member owns.',
+);
 const TOPICS_CHANGED: Cause = {
   reason: 'a subscribed topic was created, changed or deleted',
   member: '',

@@ -75,7 +75,8 @@ test('a member that joins again has nothing, and must confirm again what it gets
 test('a member need not confirm a topic that it no longer wants, because its client may not know the name', () => {
   const groups = new ConsumerMachine();
   const [a, b] = [groups.start('a'), groups.start('b')];
-  a.beat({ subscribedTopicNames: [], topicPartitions: [] });
+  a.beat({ subscribedTopicNames: [] });
+  a.beat({ topicPartitions: [] });
   b.beat();
   equal(b.partitions.length, 4);
 });
@@ -132,6 +133,23 @@ test('a member that drops an unconfirmed topic and wants it again keeps it until
   deepEqual(b.partitions, []);
   for (const member of [a, a, b]) member.beat({ topicPartitions: member.owned });
   deepEqual([a.partitions.length, b.partitions.length], [2, 2]);
+});
+
+test('a report that comes with the drop of an unconfirmed topic frees nothing, and the member is asked for another', () => {
+  for (const answers of [true, false]) {
+    const groups = new ConsumerMachine().configure({ heartbeatIntervalMs: 100 });
+    const [a, b] = [groups.start('a'), groups.start('b')];
+    a.beat({ subscribedTopicNames: [], topicPartitions: [] });
+    b.beat();
+    deepEqual(b.partitions, []);
+    groups.pass(200);
+    const { errorCode } = a.send({ topicPartitions: answers ? [] : null }).answer!;
+    b.beat();
+    deepEqual(
+      [errorCode, b.partitions.length],
+      answers ? [ErrorCode.NONE, 4] : [ErrorCode.COORDINATOR_NOT_AVAILABLE, 0],
+    );
+  }
 });
 
 test('a member need not confirm a deleted topic', () => {
