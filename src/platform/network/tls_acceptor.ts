@@ -8,6 +8,8 @@ export class TlsAcceptor {
   readonly queue: HandshakeQueue;
   readonly events: AcceptorEvents;
   #wanted: ReloadingContext;
+  /** The last settings that could be used. Their files are followed for as long as the wanted ones are refused. */
+  #used: ReloadingContext;
   #context: TlsContext;
   readonly #timer: NodeJS.Timeout;
 
@@ -19,6 +21,7 @@ export class TlsAcceptor {
 
   private constructor(wanted: ReloadingContext, context: TlsContext, queue: HandshakeQueue, events: AcceptorEvents) {
     this.queue = queue;
+    this.#used = wanted;
     this.#wanted = wanted;
     this.#context = context;
     this.events = events;
@@ -29,15 +32,20 @@ export class TlsAcceptor {
 
   /** Returns the newest context that is good. */
   context(): TlsContext {
-    this.configure(this.#wanted);
+    if (this.#use(this.#wanted) !== null) this.#use(this.#used);
     return this.#context;
   }
 
   /** Works like `Listener.configure`. */
   configure(wanted: ReloadingContext): string | null {
     this.#wanted = wanted;
-    const context = wanted.current();
+    return this.#use(wanted);
+  }
+
+  #use(source: ReloadingContext): string | null {
+    const context = source.current();
     if (typeof context === 'string') return context;
+    this.#used = source;
     if (context !== this.#context) this.events.expires?.(context.expiresMs);
     this.#context = context;
     return null;

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { HandshakeQueue } from '../../../src/platform/network/handshake_queue.ts';
+import { TlsAcceptor } from '../../../src/platform/network/tls_acceptor.ts';
 import type { TlsContext } from '../../../src/platform/tls/context.ts';
 import { ReloadingContext } from '../../../src/platform/tls/reloading.ts';
 import { fileWith, fixture, settings } from './fixtures.ts';
@@ -21,4 +23,15 @@ test('an authority can be removed from the trust store while the key store is re
   const after = reloading.current() as TlsContext;
   assert.deepEqual([before.trusted!.length, after.trusted!.length], [2, 1]);
   assert.equal(after.keys, before.keys);
+});
+
+test('a listener follows its former trust store while changed settings are refused', (t) => {
+  const path = fileWith(t, Buffer.concat(['root.pem', 'middle.pem'].map(fixture)));
+  const trusting = (file: string) =>
+    new ReloadingContext(settings({ trust: { path: file, type: 'PEM', password: null } }), null);
+  const acceptor = TlsAcceptor.open(trusting(path), new HandshakeQueue(null), {}) as TlsAcceptor;
+  t.after(() => acceptor.close());
+  assert.match(acceptor.configure(trusting(`${path}.missing`))!, /ENOENT/);
+  writeFileSync(path, fixture('middle.pem'));
+  assert.equal(acceptor.context().trusted!.length, 1);
 });
