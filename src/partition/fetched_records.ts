@@ -8,7 +8,14 @@ import {
 } from '../log/batch_header.ts';
 import type { Clock } from '../port/clock.ts';
 import type { Kernels } from '../port/kernels.ts';
-import { baseOffsetOf, batchSizeAt, INCOMPLETE, MALFORMED } from '../protocol/record_batch.ts';
+import {
+  baseOffsetOf,
+  batchSizeAt,
+  INCOMPLETE,
+  isControl,
+  MALFORMED,
+  recordCountOf,
+} from '../protocol/record_batch.ts';
 
 /**
  * Checks the records that a leader has sent to a follower, in place. They are whole batches with their final offsets.
@@ -59,10 +66,17 @@ export class FetchedRecords {
     return null;
   }
 
-  /** Whether one of the checked batches below `endOffset` has a delete horizon that has passed. */
-  hasExpiredBatch({ view }: BatchMemory, start: number, endOffset: number): boolean {
+  /**
+   * Whether one of the checked batches below `endOffset` has a delete horizon that has passed.
+   *
+   * @param isCompacted if false, the topic may have been compacted earlier. Only a batch that no producer can write counts then.
+   */
+  hasExpiredBatch({ view }: BatchMemory, start: number, endOffset: number, isCompacted: boolean): boolean {
+    const nowMs = this.#clock.wallMs();
     for (let at = start; at < this.end && baseOffsetOf(view, at) < endOffset; at += batchSizeAt(view, at, this.end)) {
-      if (batchIsPastHorizon(view, at, this.#clock.wallMs())) return true;
+      if (!batchIsPastHorizon(view, at, nowMs)) continue;
+      const hasLostRecords = recordCountOf(view, at) <= batchLastOffset(view, at) - baseOffsetOf(view, at);
+      if (isCompacted || hasLostRecords || isControl(view, at)) return true;
     }
     return false;
   }

@@ -1,4 +1,5 @@
 import { assert } from '../base/assert.ts';
+import { batchLeaderEpoch } from '../log/batch_header.ts';
 import { LogFailure } from '../log/log_failure.ts';
 import type { BatchMemory, PartitionLog } from '../log/partition_log.ts';
 import type { FetchedRecords } from './fetched_records.ts';
@@ -72,6 +73,10 @@ export class FollowerPartition {
   #divergedEnd = -1;
   /** True from an empty log on, until it has all committed records. */
   #isNewCopy = false;
+  /** Epoch of the leader from which the last record is being fetched again, or -1. See `#needsProbe`. */
+  #probingEpoch = -1;
+  /** Epoch of the last leader that has confirmed the end of this log in that way. */
+  #confirmedEpoch = -1;
   #resigned: (() => void) | null = null;
 
   /** @param isDurable true if records must be on stable storage before the leader hears that they are stored here */
@@ -117,7 +122,7 @@ export class FollowerPartition {
 
   /** Where the next fetch begins. Everything below is stored here. */
   get fetchOffset(): number {
-    return this.log.logEndOffset;
+    return this.log.logEndOffset - (this.#probingEpoch === this.leaderEpoch ? 1 : 0);
   }
 
   /** Epoch of the last record, or -1 if there is none. The leader compares it with its own log. */
@@ -152,6 +157,11 @@ export class FollowerPartition {
     if (problem !== null) return problem;
     // Without a pause, the same records would be fetched again and again.
     if (records.end === start && end > start) return 'there is no whole batch, or it is from a later leader';
+    if (this.#probingEpoch === this.leaderEpoch) {
+      if (records.end > start) this.#endProbe(batchLeaderEpoch(memory.view, start));
+      else this.#followLogStart(Math.min(leaderLogStart, this.highWatermark));
+      return null;
+    }
     const overlaps = records.end > start && records.baseOffset < this.fetchOffset;
     // Equal logs have the same batches, so these two differ. The leader's epochs cannot show that below its log start.
     if (overlaps && this.log.logStartOffset < this.log.logEndOffset) {
@@ -162,9 +172,13 @@ export class FollowerPartition {
       this.restartAt(leaderLogStart);
       return null;
     }
-    if (this.log.config.gapsAllowed && this.#hasMissedDeletions(memory, start, leaderHighWatermark)) {
+    if (this.#hasMissedDeletions(memory, start, leaderHighWatermark)) {
       this.#host.outdated(this);
       this.restartAt(leaderLogStart);
+      return null;
+    }
+    if (this.#needsProbe(leaderHighWatermark)) {
+      this.#probingEpoch = this.leaderEpoch;
       return null;
     }
     this.#leaderHighWatermark = leaderHighWatermark;
@@ -236,9 +250,30 @@ export class FollowerPartition {
    * any behind the end of this log, a batch whose delete horizon has passed follows (`last_expired_batch.ts`).
    */
   #hasMissedDeletions(memory: BatchMemory, start: number, leaderHighWatermark: number): boolean {
-    const { logStartOffset, logEndOffset } = this.log;
-    this.#isNewCopy = logEndOffset < leaderHighWatermark && (this.#isNewCopy || logStartOffset === logEndOffset);
-    return !this.#isNewCopy && this.#records.hasExpiredBatch(memory, start, leaderHighWatermark);
+    const { logStartOffset, logEndOffset, config } = this.log;
+    const isBehind = logEndOffset < leaderHighWatermark;
+    this.#isNewCopy = isBehind && (this.#isNewCopy || logStartOffset === logEndOffset);
+    if (!isBehind || this.#isNewCopy) return false;
+    return this.#records.hasExpiredBatch(memory, start, leaderHighWatermark, config.gapsAllowed);
+  }
+
+  /**
+   * Whether the last record must be fetched again, because it may be uncommitted although the leader has not objected. A
+   * leader that was copied after a compaction takes the first remaining batch of an epoch for its start. So it believes
+   * that the epoch before has ended later than it did. A replica that is in sync is never behind, and so never asks.
+   */
+  #needsProbe(leaderHighWatermark: number): boolean {
+    const { logStartOffset, logEndOffset, config } = this.log;
+    if (!config.gapsAllowed || logEndOffset >= leaderHighWatermark) return false;
+    if (Math.max(this.highWatermark, logStartOffset) >= logEndOffset) return false;
+    return this.#confirmedEpoch !== this.leaderEpoch && this.lastFetchedEpoch < this.leaderEpoch;
+  }
+
+  /** @param epoch that of the leader's batch with the last offset of this log, or of the next batch that it still has */
+  #endProbe(epoch: number): void {
+    this.#probingEpoch = -1;
+    if (epoch === this.lastFetchedEpoch) this.#confirmedEpoch = this.leaderEpoch;
+    else this.truncateTo(Math.max(this.highWatermark, this.log.logStartOffset));
   }
 
   #stage(memory: BatchMemory, start: number, end: number): void {
@@ -273,6 +308,7 @@ export class FollowerPartition {
     assert(!this.#isBusy && this.failure === null, 'nothing is written during a truncation');
     this.#isBusy = true;
     this.#cutEpoch = this.leaderEpoch;
+    this.#probingEpoch = -1;
     this.log.lowerRecoveryPoint(offset);
     const prepared = (rejection: LogFailure | null): void => {
       if (this.isCutGivenUp || rejection !== null) return this.#keepLog(rejection);

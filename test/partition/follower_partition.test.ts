@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { viewOf } from '../../src/base/bytes.ts';
-import { ATTRIBUTES_AT, DELETE_HORIZON_BIT, patchCrc } from '../../src/protocol/record_batch.ts';
+import { ATTRIBUTES_AT, DELETE_HORIZON_BIT, LAST_OFFSET_DELTA_AT, patchCrc } from '../../src/protocol/record_batch.ts';
 import { makeBatch } from '../log/batches.ts';
 import { slot } from '../log/log_machine.ts';
 import { simKernels } from '../simulation/ports/sim_kernels.ts';
@@ -38,10 +38,11 @@ test('a batch that is cut off, or from a later leader, is left out', () => {
 });
 
 test('only a committed batch past its delete horizon replaces a compacted log, and not one that is being copied', () => {
-  const startsOver = ({ gapsAllowed = true, horizonMs = 5000, before = 2, after = 9 }): boolean => {
+  const startsOver = ({ gapsAllowed = true, horizonMs = 5000, before = 2, after = 9, removed = 0 }): boolean => {
     const shard = new FollowerMachine(1, false, { gapsAllowed });
     const batch = makeBatch({ baseOffset: 8, leaderEpoch: 1, timestamps: [horizonMs] });
     viewOf(batch).setInt16(ATTRIBUTES_AT, DELETE_HORIZON_BIT);
+    viewOf(batch).setInt32(LAST_OFFSET_DELTA_AT, removed);
     patchCrc(viewOf(batch), batch, 0, simKernels);
     shard.take([batchAt(0)], { highWatermark: before });
     shard.take([], { highWatermark: before });
@@ -50,9 +51,50 @@ test('only a committed batch past its delete horizon replaces a compacted log, a
     return shard.follower.fetchOffset === 0;
   };
   assert.ok(startsOver({}));
+  assert.ok(startsOver({ gapsAllowed: false, removed: 1, after: 10 }), 'the topic was compacted earlier');
   for (const change of [{ gapsAllowed: false }, { horizonMs: 5001 }, { after: 8 }, { before: 9 }]) {
     assert.ok(!startsOver(change), JSON.stringify(change));
   }
+});
+
+test('an empty log takes an expired batch in which the log start and the high watermark of the leader lie', () => {
+  const shard = new FollowerMachine(1, false, { gapsAllowed: true });
+  const batch = batchAt(0);
+  viewOf(batch).setInt16(ATTRIBUTES_AT, DELETE_HORIZON_BIT);
+  patchCrc(viewOf(batch), batch, 0, simKernels);
+  shard.follower.restartAt(1);
+  shard.settle();
+  shard.take([batch], { highWatermark: 1, logStartOffset: 1 });
+  shard.settle();
+  assert.equal(shard.follower.fetchOffset, 2);
+});
+
+/** Returns a compacted log with the offsets 0 to 3, whose second batch may be uncommitted, after it has fallen behind. */
+function behindWithOpenEnd(): FollowerMachine {
+  const shard = new FollowerMachine(1, false, { gapsAllowed: true });
+  shard.take([batchAt(0), batchAt(2)], { highWatermark: 2 });
+  shard.take([], { highWatermark: 10 });
+  shard.take([], { highWatermark: 10 });
+  assert.deepEqual([shard.follower.fetchOffset, shard.follower.highWatermark], [3, 2]);
+  return shard;
+}
+
+test('a compacted log that is behind keeps its end only if a batch of the leader shows that the epoch reached so far', () => {
+  const storedAfter = (probed: Uint8Array): Uint8Array => {
+    const shard = behindWithOpenEnd();
+    shard.take([probed], { highWatermark: 10 });
+    shard.settle();
+    shard.take([batchAt(8, 2)], { highWatermark: 10 });
+    return shard.storedBytes();
+  };
+  assert.deepEqual(storedAfter(batchAt(2)), joined(batchAt(0), batchAt(2), batchAt(8, 2)));
+  assert.deepEqual(storedAfter(batchAt(8, 2)), joined(batchAt(0), batchAt(8, 2)));
+});
+
+test('the next leader hears the true end of a log whose last record was being fetched again', () => {
+  const { follower } = behindWithOpenEnd();
+  follower.leaderEpoch++;
+  assert.equal(follower.fetchOffset, 4);
 });
 
 test('damaged records are refused as a whole', () => {

@@ -271,7 +271,7 @@ export class ReplicaFetcher {
     const follower = this.#options.followerOf(followed);
     if (follower === null || follower.isBusy) return;
     if (problem !== null) return this.#retry(followed, follower, problem, nowMs);
-    const restart = restartOf(follower.log.logEndOffset, start, end);
+    const restart = restartOf(follower.fetchOffset, start, end);
     if (restart.kind === 'truncate') return follower.truncateTo(restart.offset);
     if (restart.kind === 'continue') return this.settled(followed, follower);
     this.#logRestart(followed, follower.log.logEndOffset, start);
