@@ -137,7 +137,7 @@ export const transactionBugs: readonly PlantedBug[] = [
           },
       ),
   ),
-  bug('aborted-offsets-count', 2, 'the offsets of an aborted transaction take effect', COPY, () =>
+  bug('aborted-offsets-count', 5, 'the offsets of an aborted transaction take effect', COPY, () =>
     replaceMethod(
       TransactionalOffsets.prototype,
       'end',
