@@ -83,7 +83,7 @@ export class LogUpkeep {
     if (log === null) return;
     // A sync in the background may have failed.
     if (log.failure !== null) this.#host.fail(replica, log.failure);
-    this.#checkSegment(replica, log);
+    this.#checkSegment(replica, log, nowMs);
     this.#producerCount += log.producers.count;
     if (log.producers.hasUnindexedAborts) this.#indexAborts(replica, log, nowMs);
     log.trimWhenIdle();
@@ -103,9 +103,11 @@ export class LogUpkeep {
     this.#host.openLogs(this.#toRetry.splice(0).filter((replica) => this.#host.isOurs(replica)));
   }
 
-  /** Takes the replica offline if somebody has removed the segment that was written since the last call. */
-  #checkSegment(replica: Replica, log: PartitionLog): void {
-    if (log.logEndOffset === replica.checkedEndOffset) return;
+  /** Takes the replica offline if somebody has removed its active segment. An idle one would count as in sync for ever. */
+  #checkSegment(replica: Replica, log: PartitionLog, nowMs: number): void {
+    if (log.logEndOffset === replica.checkedEndOffset && nowMs < replica.nextCheckMs) return;
+    // The slot spreads the checks of idle logs over many sweeps.
+    replica.nextCheckMs = nowMs + IDLE_CHECK_MS + ((replica.identity.slot * FLUSH_TICK_MS) % IDLE_CHECK_MS);
     replica.checkedEndOffset = log.logEndOffset;
     const removal = log.findRemoval();
     if (removal !== null) this.#host.fail(replica, removal);
@@ -141,6 +143,7 @@ export class LogUpkeep {
 }
 
 const FLUSH_TICK_MS = 1000;
+const IDLE_CHECK_MS = 30_000;
 const MANY_PRODUCERS = 20_000;
 const WARNING_INTERVAL_MS = 60_000;
 const NOT_INDEXED =

@@ -69,6 +69,8 @@ export class Replica {
   hasNoReserve = false;
   /** End of the log when the segment was last found to exist. Nothing was written since if the log still ends there. */
   checkedEndOffset = -1;
+  /** Monotonic time at which the segment is looked for again, even if nothing was written. */
+  nextCheckMs = 0;
   /** True if the administrator was told that the timestamps of this log defeat its retention. */
   hasReportedTimestamps = false;
   /** End of the log at the last check of retention. */

@@ -62,6 +62,17 @@ test('a partition goes offline when its active segment was removed', () => {
   assert.ok(machine.node.log.has('error', 'a partition is offline'));
 });
 
+test('an idle partition goes offline within a minute after its directory was removed', () => {
+  const machine = new Machine();
+  machine.produce();
+  machine.world.runFor(120_000);
+  assert.ok(!machine.node.log.has('error', 'a partition is offline'));
+  machine.remove(SEGMENT);
+  machine.remove('/data/t-0');
+  machine.world.runFor(60_000);
+  assert.ok(machine.node.log.has('error', 'a partition is offline'));
+});
+
 test('a partition goes offline when it cannot begin a segment because its directory was removed', () => {
   const machine = new Machine(100);
   assert.equal(machine.produce(), ErrorCode.NONE);
