@@ -57,7 +57,8 @@ export abstract class HeartbeatMember extends Member {
     if (this.#callback !== null && owned !== null) this.stage.count('report from before a gain');
     this.#isFull = echo?.errorCode !== ErrorCode.NONE;
     if (echo === null || RETRIABLE.includes(echo.errorCode)) return;
-    const mayAwaitMatches = this.#callback !== null && hasExpression && stamp !== this.instance.announced;
+    const mayAwaitMatches =
+      (this.#callback ?? this.#deferred) !== null && hasExpression && stamp !== this.instance.announced;
     if (echo.errorCode !== ErrorCode.NONE) return this.#recover(echo.errorCode, isFull || mayAwaitMatches);
     this.instance.announced = stamp;
     this.#follow(echo);

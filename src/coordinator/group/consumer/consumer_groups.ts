@@ -173,9 +173,7 @@ export class ConsumerGroups {
     if (failure !== null) return failure;
     // A search that ends later may match a dropped topic again. No record would then show that it was dropped.
     const awaitsMatches = expressionOf(member) !== expressionOf(old) && group.isUnmatched(expressionOf(member));
-    if (awaitsMatches && before.state === 'revoking' && this.#mayTakeDropped(group, memberId, member, null)) {
-      return DROPPED_UNCONFIRMED;
-    }
+    if (awaitsMatches && this.#mayTakeDropped(group, memberId, member, null)) return DROPPED_UNCONFIRMED;
     const current = group.currentOf(memberId);
     const { epoch, assigned } = current;
     const { heartbeatIntervalMs } = this.#options.cluster.consumerSettings(group.id);

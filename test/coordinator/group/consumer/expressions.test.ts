@@ -141,6 +141,7 @@ test('a member is fenced if a search that has not ended may match an unconfirmed
     return a.send(ORDERS).answer!.errorCode;
   });
   deepEqual(errors, [ErrorCode.NONE, ErrorCode.FENCED_MEMBER_EPOCH]);
+  equal(withManyTopics().start('a').send(ORDERS).answer!.errorCode, ErrorCode.FENCED_MEMBER_EPOCH);
 });
 
 test('no offset expires while an ACL keeps a topic out of an expression, also under a new coordinator', () => {
