@@ -8,7 +8,14 @@ import type {
 } from '../../../protocol/schema/68_consumer_group_heartbeat.ts';
 import type { Encodable } from '../../../protocol/schema_language.ts';
 import type { Client } from '../../coordinator_kind.ts';
-import { listedBytes, MemberEpoch, partitionsOf, type HeldPartitions, type Reported } from '../assigned/assignment.ts';
+import {
+  listedBytes,
+  MemberEpoch,
+  partitionsOf,
+  type CurrentAssignment,
+  type HeldPartitions,
+  type Reported,
+} from '../assigned/assignment.ts';
 import { Descriptions, notFound } from '../assigned/descriptions.ts';
 import { rejection, type Rejection } from '../assigned/group_rules.ts';
 import { Members, type MembersOptions } from '../assigned/members.ts';
@@ -45,6 +52,8 @@ export class ConsumerGroups {
   readonly #options: ConsumerGroupsOptions;
   readonly #expressions: Expressions;
   readonly #reminders: Reminders;
+  /** The assignments of members that were fenced during a search. The response may get lost. */
+  readonly #fenced = new WeakSet<CurrentAssignment>();
   /** The revoked partitions of members whose last report was ignored. Not every client sends another by itself. */
   readonly #lackingReport = new WeakSet<HeldPartitions>();
   readonly #descriptions: Descriptions<DescribedConsumers>;
@@ -161,6 +170,8 @@ export class ConsumerGroups {
     const mayOust = instanceId !== null && group.speaksClassic(group.idOfInstance(instanceId) ?? memberId);
     const refusal = this.members.admit(group, request, reported, client, mayOust);
     if (refusal !== null) return refusal;
+    if (isJoining) this.#fenced.delete(before);
+    else if (this.#fenced.has(before)) return DROPPED_UNCONFIRMED;
     const old = group.members.get(memberId);
     const member = memberAfter(old, request, client);
     const mayBeRepeated = !isJoining && isComplete(request);
@@ -173,7 +184,10 @@ export class ConsumerGroups {
     if (failure !== null) return failure;
     // A search that ends later may match a dropped topic again. No record would then show that it was dropped.
     const awaitsMatches = expressionOf(member) !== expressionOf(old) && group.isUnmatched(expressionOf(member));
-    if (awaitsMatches && this.#mayTakeDropped(group, memberId, member, null)) return DROPPED_UNCONFIRMED;
+    if (awaitsMatches && this.#mayTakeDropped(group, memberId, member, null)) {
+      this.#fenced.add(group.currentOf(memberId));
+      return DROPPED_UNCONFIRMED;
+    }
     const current = group.currentOf(memberId);
     const { epoch, assigned } = current;
     const { heartbeatIntervalMs } = this.#options.cluster.consumerSettings(group.id);

@@ -141,7 +141,11 @@ test('a member is fenced if a search that has not ended may match an unconfirmed
     return a.send(ORDERS).answer!.errorCode;
   });
   deepEqual(errors, [ErrorCode.NONE, ErrorCode.FENCED_MEMBER_EPOCH]);
-  equal(withManyTopics().start('a').send(ORDERS).answer!.errorCode, ErrorCode.FENCED_MEMBER_EPOCH);
+  const member = withManyTopics().start('a');
+  for (const fields of [ORDERS, { topicPartitions: [] }]) {
+    equal(member.send(fields).answer!.errorCode, ErrorCode.FENCED_MEMBER_EPOCH);
+  }
+  equal(member.send({ ...JOIN, ...ORDERS }).answer!.errorCode, ErrorCode.NONE);
 });
 
 test('no offset expires while an ACL keeps a topic out of an expression, also under a new coordinator', () => {
