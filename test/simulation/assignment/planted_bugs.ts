@@ -54,10 +54,10 @@ export const assignmentBugs: readonly PlantedBug[] = [
   bug('rebalance-timeout-ignored', 11, 'a member may keep a revoked partition for ever', NO_REST, () =>
     replaceMethod(Sessions.prototype, 'expect', () => () => {}),
   ),
-  bug('revocation-not-excused', 5, 'the rebalance timeout runs on after a revocation', /is expelled/, () =>
+  bug('revocation-not-excused', 10, 'the rebalance timeout runs on after a revocation', /is expelled/, () =>
     replaceMethod(Sessions.prototype, 'excuse', () => () => {}),
   ),
-  bug('loaded-members-immortal', 15, 'the sessions of a loaded group begin with a heartbeat', /cannot be deleted/, () =>
+  bug('loaded-members-immortal', 12, 'the sessions of a loaded group begin with a heartbeat', /cannot be deleted/, () =>
     replaceMethod(Sessions.prototype, 'watch', () => () => {}),
   ),
   bug('matches-without-epoch', 144, 'new topics of a regular expression cause no new target', NO_REST, () =>

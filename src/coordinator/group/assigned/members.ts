@@ -14,13 +14,14 @@ import {
   NO_PARTITIONS,
   partitionsOf,
   UNASSIGNED,
+  type CurrentAssignment,
   type HeldPartitions,
   type Reported,
 } from './assignment.ts';
 import { Confirmations } from './confirmations.ts';
 import { rejection, type GroupRules, type Rejection } from './group_rules.ts';
 import { reconciled, type Goal } from './reconciliation.ts';
-import { FENCED_INSTANCE, fullGroup, lackOfMemory, RELOADED, UNKNOWN_MEMBER } from './refusals.ts';
+import { FENCED_INSTANCE, fullGroup, lackOfMemory, REPORT_NEEDED, UNKNOWN_MEMBER } from './refusals.ts';
 import { Sessions, type SessionsOptions } from './sessions.ts';
 import { Targets, type TargetsOptions } from './targets.ts';
 
@@ -80,7 +81,7 @@ export class Members<Member extends AssignedMember, Group extends AssignedGroup<
     if (memberEpoch !== MemberEpoch.joining) {
       const failure = checkMember(group, claim) ?? checkEpoch(group, claim, reported);
       if (failure !== null || reported !== null) return failure;
-      return this.confirmations.mustAsk(group.currentOf(memberId).assigned) ? RELOADED : null;
+      return this.confirmations.mustAsk(group.currentOf(memberId).assigned) ? REPORT_NEEDED : null;
     }
     const formerId = (instanceId === null ? undefined : group.idOfInstance(instanceId)) ?? memberId;
     const isKnown = group.members.get(memberId) !== undefined;
@@ -212,6 +213,11 @@ export class Members<Member extends AssignedMember, Group extends AssignedGroup<
     return this.#options.writes.store([group.record(group.kinds.current, memberId, away)]);
   }
 
+  /** Takes a member's epoch away, so that every coordinator makes it join again. It holds its partitions until then. */
+  fence(group: Group, memberId: string): Rejection | null {
+    return this.#options.writes.store([withoutEpoch(group, memberId, group.currentOf(memberId))]);
+  }
+
   /** Removes members, at least one. */
   remove(group: Group, memberIds: readonly string[], reason: string): Rejection | null {
     const { clientId, clientHost } = group.members.get(memberIds[0]!)!;
@@ -242,11 +248,10 @@ export class Members<Member extends AssignedMember, Group extends AssignedGroup<
 
   #replace(group: Group, formerId: string, memberId: string): Rejection | null {
     const { kinds } = group;
-    const { joining } = MemberEpoch;
     const failure = this.#storeRemoval(group, formerId, [
       group.record(kinds.member, memberId, group.members.get(formerId)!),
       group.record(kinds.target, memberId, group.targets.get(formerId) ?? NO_PARTITIONS),
-      group.record(kinds.current, memberId, { ...group.currentOf(formerId), epoch: joining, previousEpoch: joining }),
+      withoutEpoch(group, memberId, group.currentOf(formerId)),
     ]);
     if (failure === null) this.sessions.heard(group, memberId);
     return failure;
@@ -285,6 +290,11 @@ export class Members<Member extends AssignedMember, Group extends AssignedGroup<
     tally.rebalances++;
     this.#history.completed(group.id, group.metadata.epoch, group.members.size, rebalance, clock.monotonicMs());
   }
+}
+
+function withoutEpoch(group: AssignedGroup, memberId: string, current: CurrentAssignment): GroupRecord {
+  const { joining } = MemberEpoch;
+  return group.record(group.kinds.current, memberId, { ...current, epoch: joining, previousEpoch: joining });
 }
 
 /** Returns null if the group has this member, under this instance id if one is named. */

@@ -14,10 +14,10 @@ export const FENCED_INSTANCE = rejection(
   ErrorCode.FENCED_INSTANCE_ID,
   'Another member has taken over this group.instance.id.',
 );
-/** For a member that has not noticed the load of its group. After this error, a client lists its partitions. */
-export const RELOADED = rejection(
+/** After this error, every client lists its partitions. */
+export const REPORT_NEEDED = rejection(
   ErrorCode.COORDINATOR_NOT_AVAILABLE,
-  'The group was loaded again. Repeat the heartbeat with all that the member owns.',
+  'Repeat the heartbeat with all that the member owns.',
 );
 export const DROPPED_UNCONFIRMED = rejection(
   ErrorCode.FENCED_MEMBER_EPOCH,

@@ -19,7 +19,7 @@ import {
 import { Descriptions, notFound } from '../assigned/descriptions.ts';
 import { rejection, type Rejection } from '../assigned/group_rules.ts';
 import { Members, type MembersOptions } from '../assigned/members.ts';
-import { DROPPED_UNCONFIRMED } from '../assigned/refusals.ts';
+import { DROPPED_UNCONFIRMED, REPORT_NEEDED } from '../assigned/refusals.ts';
 import type { Cause } from '../rebalance_history.ts';
 import { describedConsumers, type DescribedConsumers } from './consumer_description.ts';
 import type { ConsumerGroup } from './consumer_group.ts';
@@ -52,8 +52,6 @@ export class ConsumerGroups {
   readonly #options: ConsumerGroupsOptions;
   readonly #expressions: Expressions;
   readonly #reminders: Reminders;
-  /** The assignments of members that were fenced during a search. The response may get lost. */
-  readonly #fenced = new WeakSet<CurrentAssignment>();
   /** The revoked partitions of members whose last report was ignored. Not every client sends another by itself. */
   readonly #lackingReport = new WeakSet<HeldPartitions>();
   readonly #descriptions: Descriptions<DescribedConsumers>;
@@ -170,8 +168,6 @@ export class ConsumerGroups {
     const mayOust = instanceId !== null && group.speaksClassic(group.idOfInstance(instanceId) ?? memberId);
     const refusal = this.members.admit(group, request, reported, client, mayOust);
     if (refusal !== null) return refusal;
-    if (isJoining) this.#fenced.delete(before);
-    else if (this.#fenced.has(before)) return DROPPED_UNCONFIRMED;
     const old = group.members.get(memberId);
     const member = memberAfter(old, request, client);
     const mayBeRepeated = !isJoining && isComplete(request);
@@ -185,9 +181,16 @@ export class ConsumerGroups {
     // A search that ends later may match a dropped topic again. No record would then show that it was dropped.
     const awaitsMatches = expressionOf(member) !== expressionOf(old) && group.isUnmatched(expressionOf(member));
     if (awaitsMatches && this.#mayTakeDropped(group, memberId, member, null)) {
-      this.#fenced.add(group.currentOf(memberId));
-      return DROPPED_UNCONFIRMED;
+      return this.members.fence(group, memberId) ?? DROPPED_UNCONFIRMED;
     }
+    const current = group.currentOf(memberId);
+    if (isPremature && current.state === 'revoking') this.#lackingReport.add(current.revoked);
+    return this.#respond(group, request, before);
+  }
+
+  /** Adds the member's partitions if they have changed since `before`, or if it may have missed them. */
+  #respond(group: ConsumerGroup, request: Heartbeat, before: CurrentAssignment): HeartbeatResponse | Rejection {
+    const { memberId, memberEpoch } = request;
     const current = group.currentOf(memberId);
     const { epoch, assigned } = current;
     const { heartbeatIntervalMs } = this.#options.cluster.consumerSettings(group.id);
@@ -196,8 +199,7 @@ export class ConsumerGroups {
     if (mustSend && !isConfirmed) this.#reminders.sent(current);
     const knowsAssignment =
       !mustSend && (isConfirmed || !this.#reminders.isDue(before, current, 2 * heartbeatIntervalMs));
-    if (isPremature && current.state === 'revoking') this.#lackingReport.add(current.revoked);
-    else if (!mustSend && !knowsAssignment && this.#lackingReport.delete(current.revoked)) return REPORT_NEEDED;
+    if (!mustSend && !knowsAssignment && this.#lackingReport.delete(current.revoked)) return REPORT_NEEDED;
     const assignment = knowsAssignment ? null : { topicPartitions: byTopicId(partitionsOf(assigned)) };
     return success(memberId, epoch, heartbeatIntervalMs, assignment);
   }
@@ -277,10 +279,6 @@ function success(
   return { throttleTimeMs: 0, errorCode, errorMessage: null, memberId, memberEpoch, heartbeatIntervalMs, assignment };
 }
 
-const REPORT_NEEDED = rejection(
-  ErrorCode.COORDINATOR_NOT_AVAILABLE,
-  'Repeat the heartbeat with all that the member owns.',
-);
 const TOPICS_CHANGED: Cause = {
   reason: 'a subscribed topic was created, changed or deleted',
   member: '',

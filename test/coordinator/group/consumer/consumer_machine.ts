@@ -1,6 +1,6 @@
 import { equal, fail, ok } from 'node:assert/strict';
 import type { ConsumerSettings } from '../../../../src/config/group_settings.ts';
-import { RELOADED } from '../../../../src/coordinator/group/assigned/refusals.ts';
+import { REPORT_NEEDED } from '../../../../src/coordinator/group/assigned/refusals.ts';
 import { ErrorCode } from '../../../../src/protocol/errors.ts';
 import {
   consumerGroupHeartbeatRequest,
@@ -124,7 +124,7 @@ export class Consumer {
   /** Sends a heartbeat that must succeed. Like a client, it adds its report if the coordinator asks for that. */
   beat(fields: Fields = {}): ConsumerGroupHeartbeatResponse {
     const response = this.send({ topicPartitions: this.#hasNews ? this.owned : null, ...fields }).answer!;
-    if (response.errorMessage !== RELOADED.errorMessage) return this.follow(response);
+    if (response.errorMessage !== REPORT_NEEDED.errorMessage) return this.follow(response);
     return this.follow(this.send({ topicPartitions: this.owned, ...fields }).answer!);
   }
 

@@ -141,9 +141,11 @@ test('a member is fenced if a search that has not ended may match an unconfirmed
     return a.send(ORDERS).answer!.errorCode;
   });
   deepEqual(errors, [ErrorCode.NONE, ErrorCode.FENCED_MEMBER_EPOCH]);
-  const member = withManyTopics().start('a');
+  const many = withManyTopics();
+  const member = many.start('a');
   for (const fields of [ORDERS, { topicPartitions: [] }]) {
     equal(member.send(fields).answer!.errorCode, ErrorCode.FENCED_MEMBER_EPOCH);
+    many.reload();
   }
   equal(member.send({ ...JOIN, ...ORDERS }).answer!.errorCode, ErrorCode.NONE);
 });
