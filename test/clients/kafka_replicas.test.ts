@@ -71,6 +71,8 @@ for (const kind of ['Apache Kafka', 'Millrace'] as const) {
         'controller.quorum.voters': `${CONTROLLER}@127.0.0.1:${ports.get(CONTROLLER)}`,
         'broker.session.timeout.ms': 3000,
         'broker.heartbeat.interval.ms': 500,
+        // Otherwise the controller adds a replica by itself, and the tool starts no move while that one runs.
+        'offsets.topic.replication.factor': 1,
         // The tests ask for each election.
         'auto.leader.rebalance.enable': 'false',
       };
