@@ -74,9 +74,8 @@ async function narrow(cluster: ClusterClient, nodeId: number, searches: readonly
   const open = new Map(searches.filter(({ low, high }) => low <= high).map((one) => [partitionName(one), one]));
   if (open.size === 0) return;
   const topics = byTopic(open.values(), (one) => ({ partition: one.partition, leaderEpoch: middleOf(one) }));
-  const request = { replicaId: -1, topics: topics.map(({ name, partitions }) => ({ topic: name, partitions })) };
   const answered: Search[] = [];
-  for (const { topic, partitions } of (await cluster.ask(nodeId, EPOCH_ENDS, request)).topics) {
+  for (const { topic, partitions } of (await cluster.ask(nodeId, EPOCH_ENDS, { replicaId: -1, topics })).topics) {
     for (const { partition, errorCode, endOffset } of partitions) {
       if (errorCode !== ErrorCode.NONE || endOffset < 0) continue;
       const search = open.get(partitionName({ topic, partition }))!;

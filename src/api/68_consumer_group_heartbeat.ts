@@ -29,7 +29,7 @@ export const consumerGroupHeartbeatHandler = groupHeartbeatHandler(
   excessOfTopics,
 );
 
-/** Counts the topics without decoding them, which takes about a second for half a million. */
+/** Counts the topics without decoding them. Decoding half a million would take over half a second. */
 function excessOfTopics(body: ByteReader, apiVersion: number): GroupError | null {
   if (body.end - body.position <= MEMBER_TOPICS_MAX) return null;
   // The group, the member and its epoch; then the instance, the rack and the rebalance timeout.
