@@ -2,6 +2,7 @@ import { assert } from '../base/assert.ts';
 import { batchLeaderEpoch } from '../log/batch_header.ts';
 import { LogFailure } from '../log/log_failure.ts';
 import type { BatchMemory, PartitionLog } from '../log/partition_log.ts';
+import { EndChecks } from './end_checks.ts';
 import type { FetchedRecords } from './fetched_records.ts';
 import type { LeaderPublication } from './leader_partition.ts';
 
@@ -56,6 +57,7 @@ export class FollowerPartition {
   readonly #host: FollowerHost;
   readonly #publication: LeaderPublication;
   readonly #records: FetchedRecords;
+  readonly #endChecks: EndChecks;
   readonly #isDurable: boolean;
   /** True while records are being written, or the log is being truncated. */
   #isBusy = false;
@@ -69,14 +71,6 @@ export class FollowerPartition {
   #requestedLogStart = 0;
   /** Epoch of the leader whose response has led to the last truncation. */
   #cutEpoch = -1;
-  /** Where committed records were last cut off, as after an unclean election. Those before may differ from the leader's too. */
-  #divergedEnd = -1;
-  /** True from an empty log on, until it has all committed records. */
-  #isNewCopy = false;
-  /** Epoch of the leader from which the last record is being fetched again, or -1. See `#needsProbe`. */
-  #probingEpoch = -1;
-  /** Epoch of the last leader that has confirmed the end of this log in that way. */
-  #confirmedEpoch = -1;
   #resigned: (() => void) | null = null;
 
   /** @param isDurable true if records must be on stable storage before the leader hears that they are stored here */
@@ -97,6 +91,7 @@ export class FollowerPartition {
     this.#isDurable = isDurable;
     this.#publication = publication;
     this.#records = records;
+    this.#endChecks = new EndChecks(this, records);
     this.#host = host;
     log.producers.highWatermarkMoved(this.highWatermark);
     // The log may have records that could not be synced, from the time when this node led. `retrySync` does it.
@@ -122,7 +117,7 @@ export class FollowerPartition {
 
   /** Where the next fetch begins. Everything below is stored here. */
   get fetchOffset(): number {
-    return this.log.logEndOffset - (this.#probingEpoch === this.leaderEpoch ? 1 : 0);
+    return this.log.logEndOffset - (this.#endChecks.isProbing ? 1 : 0);
   }
 
   /** Epoch of the last record, or -1 if there is none. The leader compares it with its own log. */
@@ -157,7 +152,7 @@ export class FollowerPartition {
     if (problem !== null) return problem;
     // Without a pause, the same records would be fetched again and again.
     if (records.end === start && end > start) return 'there is no whole batch, or it is from a later leader';
-    if (this.#probingEpoch === this.leaderEpoch) {
+    if (this.#endChecks.isProbing) {
       if (records.end > start) this.#endProbe(batchLeaderEpoch(memory.view, start));
       else this.#followLogStart(Math.min(leaderLogStart, this.highWatermark));
       return null;
@@ -168,19 +163,16 @@ export class FollowerPartition {
       this.truncateTo(records.baseOffset);
       return null;
     }
-    if (this.#hasUncheckedEnd(leaderLogStart)) {
+    if (this.#endChecks.hasUncheckedEnd(leaderLogStart)) {
       this.restartAt(leaderLogStart);
       return null;
     }
-    if (this.#hasMissedDeletions(memory, start, leaderHighWatermark)) {
+    if (this.#endChecks.hasMissedDeletions(memory, start, leaderHighWatermark)) {
       this.#host.outdated(this);
       this.restartAt(leaderLogStart);
       return null;
     }
-    if (this.#needsProbe(leaderHighWatermark)) {
-      this.#probingEpoch = this.leaderEpoch;
-      return null;
-    }
+    if (this.#endChecks.beginProbe(leaderHighWatermark)) return null;
     this.#leaderHighWatermark = leaderHighWatermark;
     this.#leaderLogStart = leaderLogStart;
     if (records.end === start) this.#followOffsets();
@@ -232,48 +224,9 @@ export class FollowerPartition {
     this.#fail(failure);
   }
 
-  /**
-   * Whether the log ends with records that may never have been committed, and that the leader cannot compare with its own
-   * because it has deleted those. Nobody would read them. But a transaction whose marker had one of their offsets would
-   * stay open here for ever.
-   */
-  #hasUncheckedEnd(leaderLogStart: number): boolean {
-    const { logStartOffset, logEndOffset } = this.log;
-    if (leaderLogStart !== logEndOffset || logStartOffset >= logEndOffset) return false;
-    if (this.highWatermark >= logEndOffset && this.#divergedEnd !== logEndOffset) return false;
-    return this.lastFetchedEpoch < this.leaderEpoch;
-  }
-
-  /**
-   * Whether the leader may have removed tombstones or markers that the records of this log need. It keeps them for replicas
-   * that it knows to be behind, but not for a log from a backup, or for one that was unassigned meanwhile. If it has removed
-   * any behind the end of this log, a batch whose delete horizon has passed follows (`last_expired_batch.ts`).
-   */
-  #hasMissedDeletions(memory: BatchMemory, start: number, leaderHighWatermark: number): boolean {
-    const { logStartOffset, logEndOffset, config } = this.log;
-    const isBehind = logEndOffset < leaderHighWatermark;
-    this.#isNewCopy = isBehind && (this.#isNewCopy || logStartOffset === logEndOffset);
-    if (!isBehind || this.#isNewCopy) return false;
-    return this.#records.hasExpiredBatch(memory, start, leaderHighWatermark, config.gapsAllowed);
-  }
-
-  /**
-   * Whether the last record must be fetched again, because it may be uncommitted although the leader has not objected. A
-   * leader that was copied after a compaction takes the first remaining batch of an epoch for its start. So it believes
-   * that the epoch before has ended later than it did. A replica that is in sync is never behind, and so never asks.
-   */
-  #needsProbe(leaderHighWatermark: number): boolean {
-    const { logStartOffset, logEndOffset, config } = this.log;
-    if (!config.gapsAllowed || logEndOffset >= leaderHighWatermark) return false;
-    if (Math.max(this.highWatermark, logStartOffset) >= logEndOffset) return false;
-    return this.#confirmedEpoch !== this.leaderEpoch && this.lastFetchedEpoch < this.leaderEpoch;
-  }
-
-  /** @param epoch that of the leader's batch with the last offset of this log, or of the next batch that it still has */
+  /** Removes what is not known to be committed, unless the leader has confirmed it. */
   #endProbe(epoch: number): void {
-    this.#probingEpoch = -1;
-    if (epoch === this.lastFetchedEpoch) this.#confirmedEpoch = this.leaderEpoch;
-    else this.truncateTo(Math.max(this.highWatermark, this.log.logStartOffset));
+    if (!this.#endChecks.endProbe(epoch)) this.truncateTo(Math.max(this.highWatermark, this.log.logStartOffset));
   }
 
   #stage(memory: BatchMemory, start: number, end: number): void {
@@ -308,14 +261,14 @@ export class FollowerPartition {
     assert(!this.#isBusy && this.failure === null, 'nothing is written during a truncation');
     this.#isBusy = true;
     this.#cutEpoch = this.leaderEpoch;
-    this.#probingEpoch = -1;
+    this.#endChecks.cancelProbe();
     this.log.lowerRecoveryPoint(offset);
     const prepared = (rejection: LogFailure | null): void => {
       if (this.isCutGivenUp || rejection !== null) return this.#keepLog(rejection);
       truncate((failure) => {
         if (failure !== null) return this.#refuse(failure);
         const { logStartOffset, logEndOffset } = this.log;
-        if (logEndOffset < this.highWatermark) this.#divergedEnd = logEndOffset;
+        this.#endChecks.truncated();
         this.highWatermark = Math.max(logStartOffset, Math.min(this.highWatermark, logEndOffset));
         this.#publish();
         this.log.restoreRecoveryPoint();

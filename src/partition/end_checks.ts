@@ -1,0 +1,106 @@
+import type { BatchMemory, PartitionLog } from '../log/partition_log.ts';
+import type { FetchedRecords } from './fetched_records.ts';
+
+/** What the checks read of their follower. */
+interface Follower {
+  readonly log: PartitionLog;
+  readonly leaderEpoch: number;
+  readonly lastFetchedEpoch: number;
+  readonly highWatermark: number;
+}
+
+/**
+ * Decides whether a follower may append to the end of its log.
+ *
+ * A leader finds where two logs diverge by their leader epochs (KIP-595). That fails where retention or compaction has removed
+ * the leader's batches, so the follower checks these cases itself.
+ */
+export class EndChecks {
+  readonly #follower: Follower;
+  readonly #records: FetchedRecords;
+  /** Where committed records were last cut off, as after an unclean election. Those before may differ from the leader's too. */
+  #divergedEnd = -1;
+  /** True from an empty log on, until it has all committed records. */
+  #isNewCopy = false;
+  /** Epoch of the leader that is being probed, or -1. */
+  #probingEpoch = -1;
+  /** Epoch of the last leader that has confirmed the end of this log in a probe. */
+  #confirmedEpoch = -1;
+
+  constructor(follower: Follower, records: FetchedRecords) {
+    this.#follower = follower;
+    this.#records = records;
+  }
+
+  /** True while the follower fetches its last record again, to compare its epoch with the leader's. */
+  get isProbing(): boolean {
+    return this.#probingEpoch === this.#follower.leaderEpoch;
+  }
+
+  /**
+   * Whether the log ends with records that may never have been committed, and that the leader cannot compare with its own
+   * because it has deleted those. Nobody would read them. But a transaction whose marker had one of their offsets would
+   * stay open here for ever.
+   */
+  hasUncheckedEnd(leaderLogStart: number): boolean {
+    const { log, highWatermark } = this.#follower;
+    const { logStartOffset, logEndOffset } = log;
+    if (leaderLogStart !== logEndOffset || logStartOffset >= logEndOffset) return false;
+    if (highWatermark >= logEndOffset && this.#divergedEnd !== logEndOffset) return false;
+    return this.#endsInFormerEpoch();
+  }
+
+  /**
+   * Whether the leader may have removed tombstones or markers that the records of this log need. It keeps them for replicas
+   * that it knows to be behind, but not for a log from a backup, or for one that was unassigned meanwhile. If it has removed
+   * any behind the end of this log, a batch whose delete horizon has passed follows (`last_expired_batch.ts`).
+   */
+  hasMissedDeletions(memory: BatchMemory, start: number, leaderHighWatermark: number): boolean {
+    const { logStartOffset, logEndOffset, config } = this.#follower.log;
+    const isBehind = logEndOffset < leaderHighWatermark;
+    this.#isNewCopy = isBehind && (this.#isNewCopy || logStartOffset === logEndOffset);
+    if (!isBehind || this.#isNewCopy) return false;
+    return this.#records.hasExpiredBatch(memory, start, leaderHighWatermark, config.gapsAllowed);
+  }
+
+  /**
+   * Begins a probe, and returns true, if the last record may be uncommitted although the leader has not objected. A leader
+   * that was copied after a compaction takes the first remaining batch of an epoch for its start. So it believes that the
+   * epoch before has ended later than it did. A replica that is in sync is never behind, and so never probes.
+   */
+  beginProbe(leaderHighWatermark: number): boolean {
+    const { log, highWatermark, leaderEpoch } = this.#follower;
+    const { logStartOffset, logEndOffset, config } = log;
+    if (!config.gapsAllowed || logEndOffset >= leaderHighWatermark) return false;
+    if (Math.max(highWatermark, logStartOffset) >= logEndOffset) return false;
+    if (this.#confirmedEpoch === leaderEpoch || !this.#endsInFormerEpoch()) return false;
+    this.#probingEpoch = leaderEpoch;
+    return true;
+  }
+
+  /**
+   * Ends the probe, and returns whether the leader has confirmed the end of this log.
+   *
+   * @param epoch that of the leader's batch with the last offset of this log, or of the next batch that it still has
+   */
+  endProbe(epoch: number): boolean {
+    this.cancelProbe();
+    if (epoch !== this.#follower.lastFetchedEpoch) return false;
+    this.#confirmedEpoch = this.#follower.leaderEpoch;
+    return true;
+  }
+
+  cancelProbe(): void {
+    this.#probingEpoch = -1;
+  }
+
+  /** Notes a truncation, before the follower lowers its high watermark. */
+  truncated(): void {
+    const { log, highWatermark } = this.#follower;
+    if (log.logEndOffset < highWatermark) this.#divergedEnd = log.logEndOffset;
+  }
+
+  #endsInFormerEpoch(): boolean {
+    return this.#follower.lastFetchedEpoch < this.#follower.leaderEpoch;
+  }
+}
