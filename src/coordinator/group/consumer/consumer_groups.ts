@@ -25,6 +25,7 @@ import { describedConsumers, type DescribedConsumers } from './consumer_descript
 import type { ConsumerGroup } from './consumer_group.ts';
 import { byTopicId, EXPRESSION, type ConsumerMember } from './consumer_records.ts';
 import { consumerTargets, type ConsumerTargetsOptions } from './consumer_targets.ts';
+import { DroppedTopics } from './dropped_topics.ts';
 import { Expressions, type ExpressionsOptions } from './expressions.ts';
 import { checkHeartbeat, isComplete, isSameMember, memberAfter } from './heartbeat_request.ts';
 import { Reminders } from './reminders.ts';
@@ -52,6 +53,7 @@ export class ConsumerGroups {
   readonly #options: ConsumerGroupsOptions;
   readonly #expressions: Expressions;
   readonly #reminders: Reminders;
+  readonly #dropped: DroppedTopics;
   /** The revoked partitions of members whose last report was ignored. Not every client sends another by itself. */
   readonly #lackingReport = new WeakSet<HeldPartitions>();
   readonly #descriptions: Descriptions<DescribedConsumers>;
@@ -77,6 +79,10 @@ export class ConsumerGroups {
         options.conversions.downgradeIfDue(group, cause);
       },
     });
+    this.#dropped = new DroppedTopics(
+      this.members.confirmations,
+      (group, member, id) => options.topics.byId(id) !== undefined && this.#interest(group, member, id) === 'none',
+    );
   }
 
   heartbeat(request: Heartbeat, client: Client, answer: (response: HeartbeatResponse) => void): void {
@@ -170,17 +176,15 @@ export class ConsumerGroups {
     if (refusal !== null) return refusal;
     const old = group.members.get(memberId);
     const member = memberAfter(old, request, client);
+    // After a failure, a client sends a complete heartbeat that repeats its former report.
     const mayBeRepeated = !isJoining && isComplete(request);
-    if (mayBeRepeated && this.#mayTakeDropped(group, memberId, member, reported)) return DROPPED_UNCONFIRMED;
-    // A report that comes with a drop is no answer to it. The client may begin to take the topic before it has the response.
-    const isPremature =
-      !isJoining && reported !== null && this.#hasUnwanted(group, [member], before.assigned, reported);
-    if (isPremature) this.members.confirmations.heard(before.revoked, reported);
+    if (mayBeRepeated && this.#dropped.isInDoubt(group, memberId, member, reported)) return DROPPED_UNCONFIRMED;
+    const isPremature = !isJoining && this.#dropped.isPremature(group, memberId, member, reported);
     const failure = this.step(group, memberId, member, isPremature ? null : reported, isJoining, client);
     if (failure !== null) return failure;
     // A search that ends later may match a dropped topic again. No record would then show that it was dropped.
     const awaitsMatches = expressionOf(member) !== expressionOf(old) && group.isUnmatched(expressionOf(member));
-    if (awaitsMatches && this.#mayTakeDropped(group, memberId, member, null)) {
+    if (awaitsMatches && this.#dropped.isInDoubt(group, memberId, member, null)) {
       return this.members.fence(group, memberId) ?? DROPPED_UNCONFIRMED;
     }
     const current = group.currentOf(memberId);
@@ -202,23 +206,6 @@ export class ConsumerGroups {
     if (!mustSend && !knowsAssignment && this.#lackingReport.delete(current.revoked)) return REPORT_NEEDED;
     const assignment = knowsAssignment ? null : { topicPartitions: byTopicId(partitionsOf(assigned)) };
     return success(memberId, epoch, heartbeatIntervalMs, assignment);
-  }
-
-  /**
-   * Whether the member has unconfirmed partitions of a topic that it no longer wants. A report that is repeated after a failure does
-   * not show that they are free. Waiting is no help, because the client may never list them. But it joins again only without them.
-   */
-  #mayTakeDropped(group: ConsumerGroup, memberId: string, member: ConsumerMember, reported: Reported): boolean {
-    const { assigned, revoked } = group.currentOf(memberId);
-    const old = group.members.get(memberId)!;
-    return [assigned, revoked].some((held) => this.#hasUnwanted(group, [old, member], held, reported));
-  }
-
-  /** Whether an unconfirmed partition is of a topic that one of these versions of a member does not want. */
-  #hasUnwanted(group: ConsumerGroup, versions: ConsumerMember[], held: HeldPartitions, reported: Reported): boolean {
-    return [...this.members.confirmations.heard(held, reported).keys()]
-      .filter((id) => this.#options.topics.byId(id) !== undefined)
-      .some((id) => versions.some((one) => this.#interest(group, one, id) === 'none'));
   }
 
   #update(group: ConsumerGroup, id: string, old: ConsumerMember | undefined, now: ConsumerMember): Rejection | null {
