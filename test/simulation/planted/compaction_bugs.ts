@@ -36,13 +36,13 @@ export const compactionBugs: readonly PlantedBug[] = [
   compactionBug('last-batch-dropped', 112, 'the last batch of a producer is removed with its records', /I6|I19/, () =>
     changePlan(() => ({ lastProducerBatches: [] })),
   ),
-  compactionBug('marker-dropped', 18, 'a marker goes before the batches of its transaction', /I7|I6/, () =>
+  compactionBug('marker-dropped', 32, 'a marker goes before the batches of its transaction', /I7|I6/, () =>
     replaceMethod(TransactionFates.prototype, 'passedMarker', () => () => true),
   ),
   compactionBug('aborted-records-count', 25, 'an aborted record replaces an older one', /I12/, () =>
     replaceMethod(TransactionFates.prototype, 'abortedAt', () => () => null),
   ),
-  compactionBug('open-transactions-compacted', 2, 'records above the last stable offset are compacted', /I12/, () => {
+  compactionBug('open-transactions-compacted', 10, 'records above the last stable offset are compacted', /I12/, () => {
     const original = Object.getOwnPropertyDescriptor(LogProducers.prototype, 'firstUnstableOffset')!;
     Object.defineProperty(LogProducers.prototype, 'firstUnstableOffset', { ...original, get: () => Infinity });
     return () => Object.defineProperty(LogProducers.prototype, 'firstUnstableOffset', original);
@@ -93,7 +93,7 @@ export const compactionBugs: readonly PlantedBug[] = [
       return () => undoes.forEach((undo) => undo());
     },
   ),
-  compactionBug('first-segments-forgotten', 32, 'only the later segments are replaced', /I12/, () =>
+  compactionBug('first-segments-forgotten', 23, 'only the later segments are replaced', /I12/, () =>
     replaceMethod(
       PartitionLog.prototype,
       'replaceSegments',
