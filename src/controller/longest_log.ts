@@ -66,13 +66,13 @@ export function chooseLeader(
   if (logs.includes('asked')) return { leader, time: 'after-answers', missing };
   if (logs.includes('unknown')) {
     const guess = withUnknownLogs(state, replicas, longest);
-    return { leader: guess.leader, time: allowsUncleanElection ? 'now' : guess.time, missing };
+    return { leader: guess.leader, time: allowsUncleanElection ? uncleanTime(state, replicas) : guess.time, missing };
   }
   if (longest === null) return { leader, time: 'after-return', missing };
   if (missing.length === 0) return { leader, time: 'now', missing };
   const isEmpty = longest.log.endOffset === 0;
   if (allowsUncleanElection) {
-    return { leader, time: isEmpty && longest.log.isReplaced ? 'after-return' : 'now', missing };
+    return { leader, time: isEmpty && longest.log.isReplaced ? 'after-return' : uncleanTime(state, replicas), missing };
   }
   // Empty logs do not prove that the partition had no records, because a power failure can take them all. After a
   // recovery of the quorum they must do, because the operator has said that the other nodes may be lost.
@@ -91,6 +91,15 @@ interface Replica {
 
 interface Described extends Replica {
   readonly log: LogEnd;
+}
+
+/**
+ * A topic that allows unclean elections does not wait, unless all living replicas are unfinished copies of a reassignment.
+ * Without the move, it would have no leader either, and would lose nothing by a restart of its brokers.
+ */
+function uncleanTime({ addingReplicas }: PartitionValues, replicas: readonly Replica[]): ElectionTime {
+  const living = replicas.filter(({ log }) => log !== 'absent');
+  return living.every(({ id, wasInSync }) => !wasInSync && addingReplicas.includes(id)) ? 'after-wait' : 'now';
 }
 
 /**

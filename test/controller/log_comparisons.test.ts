@@ -369,6 +369,21 @@ for (const elr of [0, 1]) {
       equal(cluster.leader, 1);
     });
 
+    test('with unclean elections, the unfinished copy of a reassignment leads only after the wait', () => {
+      const move = { topicId: TOPIC, partitionId: 0, isr: [1], addingReplicas: [2, 3], removingReplicas: [1] };
+      const interrupted = (): Outage => {
+        const cluster = new Outage(elr, UNCLEAN, metadataRecord(partitionChangeRecord, 2, move));
+        for (const id of [2, 3]) cluster.controller.brokerLogs.of.set(id, { endOffset: 10 * id });
+        cluster.kill(1);
+        cluster.wait(WAIT_SECONDS / 2);
+        return cluster;
+      };
+      const [restarted, lost] = [interrupted(), interrupted()];
+      restarted.restart(1);
+      lost.wait(WAIT_SECONDS);
+      deepEqual([restarted.leader, lost.leader], [1, 3]);
+    });
+
     test('an unsafe replica stays unsafe when the feature is switched', () => {
       const cluster = new Outage(elr);
       cluster.killInTurn(1, 2, 3);
