@@ -44,9 +44,23 @@ export async function addVoter(
 export async function removeVoter(cluster: ClusterClient, nodeId: number): Promise<Voter> {
   const quorum = await describeQuorum(cluster);
   const voter = dispensableVoter(quorum, nodeId);
+  await awaitMajority(cluster, quorum, nodeId);
   const body = { clusterId: quorum.clusterId, voterId: nodeId, voterDirectoryId: voter.directoryId };
   accepted(await cluster.askAny(REMOVE_VOTER, body, CHANGE_MS), `node ${nodeId}`);
   return voter;
+}
+
+/** Waits until most of the other voters have fetched again. One that has just died counts as following for some seconds. */
+async function awaitMajority(cluster: ClusterClient, before: Quorum, removedId: number): Promise<void> {
+  const fetchTimes = new Map(before.voters.map((one) => [one.nodeId, one.lastFetchTimestamp]));
+  await cluster.retrying(async () => {
+    const quorum = await describeQuorum(cluster);
+    dispensableVoter(quorum, removedId);
+    const others = quorum.voters.filter(({ nodeId }) => nodeId !== removedId);
+    const heard = others.filter((one) => one.isFollowing && one.lastFetchTimestamp !== fetchTimes.get(one.nodeId));
+    if (2 * heard.length > others.length) return;
+    throw new AdminError('unavailable', `node ${removedId} keeps its vote, because too few other voters answer`);
+  }, CHANGE_MS);
 }
 
 /** Warns if the cluster may undo the removal of a voter. Apache Kafka knows no members, and so gives no warning. */

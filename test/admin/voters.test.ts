@@ -1,11 +1,35 @@
-import { deepEqual, match } from 'node:assert/strict';
+import { deepEqual, equal, match, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import { AdminError } from '../../src/admin/admin_error.ts';
-import type { ClusterClient } from '../../src/admin/cluster_client.ts';
-import { removalWarnings } from '../../src/admin/voters.ts';
+import { ClusterClient } from '../../src/admin/cluster_client.ts';
+import { removalWarnings, removeVoter } from '../../src/admin/voters.ts';
 import { MemberState } from '../../src/protocol/schema/millrace/20003_topology_update.ts';
 
 const answering = (askAny: () => Promise<object>) => ({ askAny }) as unknown as ClusterClient;
+
+test('a voter stays if another one has died so recently that it still counts as following', async () => {
+  let [nowMs, deathMs, removals] = [0, 0, 0];
+  const askAny = (_: unknown, body: object): Promise<object> => {
+    if ('voterId' in body) removals++;
+    const currentVoters = [nowMs, nowMs, Math.min(nowMs, deathMs)].map((lastFetchTimestamp, at) => ({
+      replicaId: at + 1,
+      replicaDirectoryId: 'd',
+      lastFetchTimestamp,
+    }));
+    const partitions = [{ errorCode: 0, leaderId: 1, currentVoters, observers: [] }];
+    return Promise.resolve({ errorCode: 0, brokers: [], nodes: [], topics: [{ partitions }] });
+  };
+  const cluster = Object.assign(Object.create(ClusterClient.prototype) as ClusterClient, {
+    askAny,
+    options: { clock: { monotonicMs: () => nowMs } },
+    pause: (pauseMs: number) => Promise.resolve(void (nowMs += pauseMs)),
+  });
+  await rejects(removeVoter(cluster, 2), /first start or remove node 3/);
+  equal(removals, 0);
+  deathMs = Infinity;
+  await removeVoter(cluster, 2);
+  equal(removals, 1);
+});
 
 test('the removal of a voter gets a warning only if the node has joined by seeds', async () => {
   const node = { address: { host: 'a', port: 1 }, isController: true, state: MemberState.ACTIVE, joinedMs: 1 };
