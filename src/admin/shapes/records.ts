@@ -45,7 +45,7 @@ export type RecordChoice = v.InferOutput<typeof recordChoice>;
 export const recordSearch = v.object({
   ...recordChoice.entries,
   order: v.optional(v.picklist(['newest', 'oldest']), 'newest'),
-  /** Where to begin, inclusively. A cursor replaces them. */
+  /** Where to begin, inclusively. A cursor replaces the place, but newest first the time also leaves out newer records. */
   fromOffset: v.optional(position),
   fromTimeMs: v.optional(position),
   cursor: v.optional(v.string()),

@@ -53,7 +53,7 @@ export async function consume(
   const stream = streams.output();
   const format = formatterOf(options, stream.isTTY === true);
   const interruption = session.interruption();
-  const printer = new RecordPrinter(stream, format, options.count ?? Infinity, interruption);
+  const printer = new RecordPrinter(stream, format, options.count ?? Infinity, interruption, periodOf(options));
   const tell = (sentence: string): void => session.output.complain(`${visibleText(sentence)}\n`);
   const reading: Reading = {
     cluster,
@@ -80,6 +80,7 @@ function boundsOf({
   exit,
   until,
   untilOffset,
+  group,
 }: ConsumeOptions): Pick<Reading, 'from' | 'until'> {
   if (untilOffset !== undefined && untilOffset < (offset ?? 0)) {
     throw new AdminError('invalid', '--until-offset is before --offset');
@@ -88,9 +89,17 @@ function boundsOf({
     throw new AdminError('invalid', '--until is before --from');
   }
   const limits: Position[] = exit || until !== undefined ? ['end'] : [];
-  if (until !== undefined) limits.push({ timeMs: until });
+  // A group must not commit past a record that it leaves out.
+  if (until !== undefined && group !== undefined) limits.push({ timeMs: until });
   if (untilOffset !== undefined) limits.push({ offset: untilOffset });
   return { from: offset !== undefined ? { offset } : last !== undefined ? { last } : from, until: limits };
+}
+
+/** Returns whether a timestamp is wanted. Records of the period can lie behind newer ones, where no index finds them. */
+function periodOf({ from, until, group }: ConsumeOptions): (timeMs: number) => boolean {
+  if (until === undefined || group !== undefined) return () => true;
+  const fromMs = typeof from === 'object' && 'timeMs' in from ? from.timeMs : 0;
+  return (timeMs) => timeMs < 0 || (fromMs <= timeMs && timeMs < until);
 }
 
 async function readAlone(reading: Reading, { topics, partition }: ConsumeOptions): Promise<void> {

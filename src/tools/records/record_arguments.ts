@@ -83,7 +83,7 @@ function addConsumeOptions(command: Command): Command {
       .argParser(count)
       .conflicts(['from', 'group']),
     option('-e, --exit', 'stop at the present end, instead of waiting for new records'),
-    option('--until <time>', 'stop before the first record of this time, which is in the past').argParser(pastMoment),
+    option('--until <time>', 'print only records before this time, which is in the past').argParser(pastMoment),
     option('--until-offset <offset>', 'stop before this offset').argParser(offset),
     option('-n, --count <count>', 'stop after this many records').argParser(count),
     option('--uncommitted', 'also read the records of open and aborted transactions'),

@@ -13,15 +13,23 @@ export class RecordPrinter {
   readonly #stream: Writable;
   readonly #format: WriteRecord;
   readonly #writer = growingWriter(2 * CHUNK_BYTES);
+  readonly #isInPeriod: (timeMs: number) => boolean;
   #wanted: number;
   #abandonWrite = (): void => {};
 
-  constructor(stream: Writable, format: WriteRecord, wanted: number, interruption: AbortSignal) {
+  constructor(
+    stream: Writable,
+    format: WriteRecord,
+    wanted: number,
+    interruption: AbortSignal,
+    isInPeriod: (timeMs: number) => boolean,
+  ) {
     this.ended = AbortSignal.any([interruption, this.#end.signal]);
     // The callback of the write gets the error too.
     this.#stream = stream.on('error', () => {});
     this.#format = format;
     this.#wanted = wanted;
+    this.#isInPeriod = isInPeriod;
     afterGrace(interruption, LAST_WAIT_MS, () => this.#abandonWrite());
   }
 
@@ -46,9 +54,11 @@ export class RecordPrinter {
   /** Returns false at the end of the records. */
   #fill(records: FetchedRecords): boolean {
     const writer = this.#writer.clear();
-    for (; this.#wanted > 0 && writer.position < CHUNK_BYTES; this.#wanted--) {
+    while (this.#wanted > 0 && writer.position < CHUNK_BYTES) {
       if (!records.next()) return false;
+      if (!this.#isInPeriod(records.timestamp)) continue;
       this.#format(writer, records);
+      this.#wanted--;
     }
     return true;
   }

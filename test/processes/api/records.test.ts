@@ -58,6 +58,17 @@ describe('records in the API', { timeout: 2 * hangLimitMs, skip: skipOnKafka }, 
     }
   });
 
+  test('going back from a time finds the records that lie behind newer ones', async () => {
+    const old = [0, 5, 1500];
+    await fill(
+      'imported',
+      numbers(1502).map((at) => ({ value: `${at}`, partition: 0, timestampMs: BEGIN_MS + (old.includes(at) ? 0 : 1) })),
+    );
+    for (const limit of [1, 50]) {
+      deepEqual((await all('imported', { fromTimeMs: BEGIN_MS, limit })).values, [5, 0, 1500]);
+    }
+  });
+
   test('going on after any budget finds each match once', async () => {
     await fill(
       'wide',

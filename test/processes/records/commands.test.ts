@@ -162,6 +162,17 @@ describe('consume', { timeout: hangLimitMs }, () => {
     match(late.complained, /from 1 to 3 have been deleted/);
   });
 
+  test('--until finds records behind newer ones, but a group commits past none that it leaves out', async () => {
+    const lines = [2, 5, 1, 3].map((day) => JSON.stringify({ value: `${day}`, timestampMs: Date.UTC(2020, 0, day) }));
+    await client.createTopic('imported', 1, { 'retention.ms': '-1' });
+    await produce('imported --json', lines.join('\n'));
+    const until = 'imported -f %v --until 2020-01-04T00:00Z';
+    equal(await consume(until), '213');
+    equal(await consume(`${until} --from 2020-01-02T00:00Z -n 2`), '23');
+    equal(await consume(`${until} -g importer`), '2');
+    equal(await consume('imported -f %v -e -g importer'), '513');
+  });
+
   test('leaves out aborted and open transactions, and does not count markers', async () => {
     await client.createTopic('paid');
     const roles = { coordinator: askPatiently(client), leader: askPatiently(client) };

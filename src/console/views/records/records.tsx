@@ -174,15 +174,9 @@ function Results(props: { topic: string; isInternal: boolean; chosen: Chosen; cu
       </div>
       <Refusal message={exportFailure || failure} />
       {found && <Loaded query={{ data: found }}>{({ warnings }) => <Warnings of={warnings} />}</Loaded>}
-      {chosen.order === 'newest' && chosen.time && (
-        <p class="muted">
-          Each partition is read back from its first record after this time. Older records that were written later are
-          left out.
-        </p>
-      )}
       {records.length > 0 && <Table label="records" rows={records} columns={COLUMNS} />}
       {records.length === 0 &&
-        found?.stop === 'end' &&
+        found?.cursor === null &&
         (isNarrowed ? (
           <Empty title={cursor ? 'No further records' : 'No records match'}>
             {!cursor && <OtherReadings {...chosen} />}

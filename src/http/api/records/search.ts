@@ -27,6 +27,7 @@ export async function* searchRecords(
   let hasAdvanced = false;
   let toldMs = beginMs;
   sieve.deadlineMs = beginMs + search.budgetMs;
+  if (search.order === 'newest') sieve.timestampMsMax = search.fromTimeMs ?? Infinity;
 
   const spent = (): 'bytes' | 'time' | null => {
     if (sieve.tally.scannedBytes >= search.budgetBytes) return 'bytes';

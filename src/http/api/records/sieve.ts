@@ -31,6 +31,8 @@ export class Sieve {
   readonly cluster: ClusterClient;
   /** The monotonic time beyond which a long throttle time is not waited out. */
   deadlineMs = Infinity;
+  /** Records with a later timestamp do not match. */
+  timestampMsMax = Infinity;
   readonly #quota: TimeQuota;
   readonly #pace: Pace;
   readonly #signal: AbortSignal;
@@ -94,7 +96,7 @@ export class Sieve {
       sifted.bytes += records.end - records.start + RECORD_OVERHEAD_BYTES;
       sifted.oldestMs = Math.min(sifted.oldestMs, records.timestamp);
       sifted.newestMs = Math.max(sifted.newestMs, records.timestamp);
-      if (this.#lacksText(records)) {
+      if (records.timestamp > this.timestampMsMax || this.#lacksText(records)) {
         // The clock costs more than such a record.
         if (this.tally.scannedRecords % 32 === 0 && clock.monotonicMs() >= untilMs) return true;
         continue;

@@ -12,7 +12,7 @@ export interface Span {
   end: number;
 }
 
-/** Returns what a request covers. `postponed` are the spans of its cursor that cannot be read now. */
+/** Returns what a request covers. `postponed` are the spans that its cursor leaves to later requests. */
 export async function spansOf(
   { cluster, tally, warn }: Sieve,
   search: RecordChoice & Partial<RecordSearch>,
@@ -50,9 +50,12 @@ export async function spansOf(
     warn(`${partitionsText(omitted)} cannot be read now, and will be left out until you start over`);
   }
 
+  const postponed = [...(given ?? [])].flatMap(([partition, all]) =>
+    all.slice(unavailable.has(partition) ? 0 : 1, SPANS_MAX),
+  );
   const spans = partitions.flatMap(({ partition }, at) => {
     if (unavailable.has(partition)) return [];
-    const wanted = given?.get(partition) ?? { start: 0, end: Infinity };
+    const wanted = given?.get(partition)?.[0] ?? { start: 0, end: Infinity };
     if (given === null) {
       const place = atTime ? (atTime[at] ?? Infinity) : fromOffset === undefined ? null : fromOffset + step;
       if (place !== null) wanted[step === 1 ? 'end' : 'start'] = place;
@@ -64,10 +67,18 @@ export async function spansOf(
         `partition ${partition} now ends at offset ${ends[at]}, before the cursor does; start over to see all records`,
       );
     }
+    if (atTime && step === 1) {
+      // Older records can lie behind newer ones. The far offsets come last, or the first page would wait for them all.
+      wanted.end += Math.ceil(NEAR_OFFSETS / partitions.length);
+      if (wanted.end < ends[at]!) {
+        postponed.push({ partition, start: wanted.end, end: ends[at]! });
+        warn('records that were written long after their time, as by an import, come on the last pages');
+      }
+    }
     const end = Math.min(wanted.end, ends[at]!);
     return { partition, start: Math.min(end, Math.max(wanted.start, starts[at]!)), end };
   });
-  return { spans, postponed: [...unavailable].flatMap((partition) => given?.get(partition) ?? []) };
+  return { spans, postponed };
 }
 
 /** Returns null if no offset is left. The text needs no escapes in a URL. */
@@ -76,12 +87,16 @@ export function cursorOf(spans: readonly Span[]): string | null {
   return left.map(({ partition, start, end }) => `${partition}.${start}-${end}`).join('_') || null;
 }
 
-function parseCursor(cursor: string): Map<number, Span> {
-  const spans = new Map<number, Span>();
-  for (const text of cursor.split('_')) {
+function parseCursor(cursor: string): Map<number, Span[]> {
+  const spans = cursor.split('_').map((text) => {
     const [, partition, start, end] = /^(\d{1,10})\.(\d{1,16})-(\d{1,16})$/.exec(text)?.map(Number) ?? [];
     if (partition === undefined) throw new AdminError('invalid', 'the cursor must be one that a response has given');
-    spans.set(partition, { partition, start: start!, end: end! });
-  }
-  return spans;
+    return { partition, start: start!, end: end! };
+  });
+  return Map.groupBy(spans, ({ partition }) => partition);
 }
+
+/** How far behind the place of its time a search begins to go back, in all partitions together. */
+const NEAR_OFFSETS = 1000;
+/** Of one partition in a cursor, which every event repeats. */
+const SPANS_MAX = 2;
