@@ -63,13 +63,16 @@ const isAsciiText = ({ syntax, query }: Query): boolean => syntax === 'text' && 
 function compile({ query, syntax, ignoreCase }: Query): { size: number; finds(text: string): boolean } {
   if (syntax === 'json') return { size: query.length, finds: compileJsonPath(query, ignoreCase) };
   if (syntax === 'text') {
-    const lower = query.toLowerCase();
-    return { size: 1, finds: (text) => (ignoreCase ? text.toLowerCase().includes(lower) : text.includes(query)) };
+    const lower = folded(query);
+    return { size: 1, finds: (text) => (ignoreCase ? folded(text).includes(lower) : text.includes(query)) };
   }
   const pattern = patterns.compile(ignoreCase ? `(?i)${query}` : query);
   if (typeof pattern === 'string') throw new AdminError('invalid', `RE2 cannot use this expression: ${pattern}`);
   return pattern;
 }
+
+/** The lower case of a sigma depends on whether it ends a word, which a part of that word cannot know. */
+const folded = (text: string): string => text.toLowerCase().replaceAll('ς', 'σ');
 
 /** Only a script can be given a time limit. This one is fixed, and calls our own function. */
 function withinTime(work: () => boolean): boolean {

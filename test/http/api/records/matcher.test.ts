@@ -22,6 +22,10 @@ test('text and patterns look only where they are asked to', () => {
   }
 });
 
+test('a part of a word is found in any case, even if it ends in a sigma', () => {
+  equal(matcher('ΚΩΣ', { ignoreCase: true })(record('ΚΩΣΤΑΣ')), true);
+});
+
 test('skimming rules out records, but never the one with the text', () => {
   const lacksText = skimmerOf({ query: 'needle', syntax: 'text', within: 'all', ignoreCase: true });
   for (const at of [0, 16_381, 16_400, 99_994]) {
