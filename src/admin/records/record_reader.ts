@@ -15,8 +15,8 @@ export interface ReaderOptions {
   readonly unpackedBytesMax?: number;
   /** How long a partition may be unavailable. The request timeout by default. */
   readonly patienceMs?: number;
-  /** Whether partitions that are added to the topics are read too, from their start and without end. */
-  readonly followsNewPartitions?: boolean;
+  /** How many partitions each topic had when the ranges were chosen. Further ones are read too, from their start and without end. */
+  readonly followsBeyond?: ReadonlyMap<string, number> | undefined;
   /** Ends the reading. */
   readonly signal?: AbortSignal;
   /** Is told of records that were deleted before they were read, were lost afterwards, or are withheld. */
@@ -101,14 +101,14 @@ export class RecordReader implements Disposable {
   async #findLeaders(): Promise<void> {
     const names = Array.from(this.#ranges, ({ topic }) => topic);
     const topics = await this.#cluster.retrying(() => existingTopics(this.#cluster, names), this.#options.patienceMs);
-    const followsNew = this.#options.followsNewPartitions === true && this.#partitions.size > 0;
     for (const topic of topics) {
       const { name, topicId, partitions } = topic;
       checkSameTopic(topic, this.#topicIds.get(name));
       this.#topicIds.set(name, topicId);
       for (const state of partitions) {
         const range = { topic: name, partition: state.partitionIndex, offset: 0, endOffset: Infinity };
-        if (followsNew && !this.#partitions.has(partitionName(range))) this.#ranges.add(range);
+        const isAdded = range.partition >= (this.#options.followsBeyond?.get(name) ?? Infinity);
+        if (isAdded && !this.#partitions.has(partitionName(range))) this.#ranges.add(range);
         this.#partitions.set(partitionName(range), state);
       }
     }

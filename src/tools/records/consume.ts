@@ -106,9 +106,10 @@ async function readAlone(reading: Reading, { topics, partition }: ConsumeOptions
   const { cluster, until, signal } = reading;
   const chosen = await Promise.all(Array.from(new Set(topics), (topic) => chosenPartitions(cluster, topic, partition)));
   const ranges = await findRanges(reading, chosen.flat(), []);
+  const counts = new Map(chosen.map((all) => [all[0]!.topic, all.length]));
   using reader = new RecordReader(cluster, ranges, {
     ...reading,
-    followsNewPartitions: until.length === 0 && !partition,
+    followsBeyond: until.length === 0 && !partition ? counts : undefined,
   });
   for await (const records of reader) await reading.printer.print(records, signal, () => {});
 }

@@ -1,7 +1,31 @@
-import { equal, match } from 'node:assert/strict';
+import { deepEqual, equal, match } from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ClusterClient } from '../../../src/admin/cluster_client.ts';
 import { RecordReader } from '../../../src/admin/records/record_reader.ts';
+
+test('follows a partition that was added before its first look at the metadata', async () => {
+  const end = new AbortController();
+  const partitions = [0, 1, 2].map((partitionIndex) => ({ partitionIndex, leaderId: partitionIndex }));
+  const asked: number[] = [];
+  const fork = {
+    options: { clock: { monotonicMs: () => 0 } },
+    retrying: (work: () => unknown) => work(),
+    metadata: () => ({ topics: [{ name: 't', errorCode: 0, partitions }] }),
+    ask(leaderId: number) {
+      asked.push(leaderId);
+      end.abort();
+      return { errorCode: 0, responses: [] };
+    },
+    [Symbol.dispose]() {},
+  };
+  using reader = new RecordReader(
+    { fork: () => fork } as unknown as ClusterClient,
+    [{ topic: 't', partition: 0, offset: 0, endOffset: Infinity }],
+    { signal: end.signal, followsBeyond: new Map([['t', 2]]) },
+  );
+  await Array.fromAsync(reader);
+  deepEqual(asked, [0, 2]);
+});
 
 test('warns once if a quota leaves one response after another empty', async () => {
   const end = new AbortController();

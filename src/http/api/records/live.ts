@@ -7,12 +7,13 @@ import { spansOf } from './spans.ts';
 export async function* liveRecords(sieve: Sieve, choice: RecordChoice): AsyncGenerator<FoundRecords> {
   const { topic, partitions } = choice;
   const { clock } = sieve.cluster.options;
-  const { spans } = await spansOf(sieve, choice);
+  const { spans, partitionCount } = await spansOf(sieve, choice);
   if (spans.length === 0) throw new AdminError('unavailable', `no leader of these partitions of ${topic} answers`);
   const ranges = spans.map(({ partition, end }) => ({ topic, partition, offset: end, endOffset: Infinity }));
   yield { records: [], ...sieve.tally };
+  const counts = partitions === undefined ? new Map([[topic, partitionCount]]) : undefined;
   let told = { atMs: -Infinity, skippedRecords: 0 };
-  for await (const { matches } of sieve.read(ranges, partitions === undefined)) {
+  for await (const { matches } of sieve.read(ranges, counts)) {
     const now = { atMs: clock.monotonicMs(), skippedRecords: sieve.tally.skippedRecords };
     if (matches.length === 0 && now.skippedRecords === told.skippedRecords && now.atMs - told.atMs < PROGRESS_MS) {
       continue;

@@ -58,12 +58,12 @@ export class Sieve {
   };
 
   /** Yields after each turn. The caller can give a range up by moving its offset to its end. */
-  async *read(ranges: readonly ReadRange[], followsNewPartitions = false): AsyncGenerator<Sifted> {
+  async *read(ranges: readonly ReadRange[], followsBeyond?: ReadonlyMap<string, number>): AsyncGenerator<Sifted> {
     const signal = this.#signal;
     using reader = new RecordReader(this.cluster, ranges, {
       ...READER_LIMITS,
       signal,
-      followsNewPartitions,
+      followsBeyond,
       warn: this.warn,
       throttled: (throttleMs) => {
         const leftMs = this.deadlineMs - this.#pace.clock.monotonicMs();

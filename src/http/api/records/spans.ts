@@ -16,7 +16,7 @@ export interface Span {
 export async function spansOf(
   { cluster, tally, warn }: Sieve,
   search: RecordChoice & Partial<RecordSearch>,
-): Promise<{ spans: Span[]; postponed: Span[] }> {
+): Promise<{ spans: Span[]; postponed: Span[]; partitionCount: number }> {
   const { topic, fromOffset, fromTimeMs } = search;
   if (fromOffset !== undefined && fromTimeMs !== undefined) {
     throw new AdminError('invalid', 'give either fromOffset or fromTimeMs');
@@ -78,7 +78,7 @@ export async function spansOf(
     const end = Math.min(wanted.end, ends[at]!);
     return { partition, start: Math.min(end, Math.max(wanted.start, starts[at]!)), end };
   });
-  return { spans, postponed };
+  return { spans, postponed, partitionCount: partitions.length };
 }
 
 /** Returns null if no offset is left. The text needs no escapes in a URL. */
