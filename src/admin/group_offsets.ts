@@ -8,14 +8,7 @@ import type { ClusterClient } from './cluster_client.ts';
 import { atCoordinator, changeAtCoordinator } from './coordinators.ts';
 import { stillInUse } from './groups.ts';
 import { epochsBefore } from './offset_epochs.ts';
-import {
-  byTopic,
-  checkedName,
-  checkSameTopic,
-  comparePartitions,
-  existingTopics,
-  partitionName,
-} from './partitions.ts';
+import { byTopic, checkedName, checkSameTopicsAt, comparePartitions, partitionName } from './partitions.ts';
 import type { GroupOffsets } from './shapes/groups.ts';
 import type { TopicPartition } from './shapes/topics.ts';
 
@@ -69,7 +62,7 @@ export async function setOffsets(cluster: ClusterClient, { id, offsets }: GroupO
   }));
   const planned = new Map(offsets.filter(({ topicId }) => topicId).map(({ topic, topicId }) => [topic, topicId]));
   await changeAtCoordinator(cluster, 'group', id, async (nodeId) => {
-    for (const now of await existingTopics(cluster, [...planned.keys()])) checkSameTopic(now, planned.get(now.name));
+    await checkSameTopicsAt(cluster, nodeId, planned);
     checkPartitions(id, await cluster.ask(nodeId, OFFSET_COMMIT, { groupId: id, memberId: '', topics }));
   });
   return { id, offsets };

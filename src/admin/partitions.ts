@@ -2,7 +2,7 @@ import { PartitionTally } from '../base/partition_tally.ts';
 import type { MetadataResponse } from '../protocol/schema/03_metadata.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import { accepted, AdminError } from './admin_error.ts';
-import type { ClusterClient } from './cluster_client.ts';
+import { METADATA, type ClusterClient } from './cluster_client.ts';
 import type { MissingNode } from './shapes/common.ts';
 import type { PartitionChoice } from './shapes/reassignments.ts';
 import type { TopicPartition } from './shapes/topics.ts';
@@ -43,6 +43,19 @@ export async function mayHideTopics(cluster: ClusterClient): Promise<boolean> {
 /** Throws if a topic no longer has the id that was seen before. Offsets of the old topic would name other records. */
 export function checkSameTopic({ name, topicId }: TopicMetadata, formerId = topicId): void {
   if (topicId !== formerId) throw new AdminError('not-found', `topic ${name} was deleted and created again`);
+}
+
+/** Checks ids, by the names of their topics, at the broker that is about to get a change. Another one may have old metadata. */
+export async function checkSameTopicsAt(
+  cluster: ClusterClient,
+  nodeId: number,
+  ids: ReadonlyMap<string, string | undefined>,
+): Promise<void> {
+  if (ids.size === 0) return;
+  const request = { topics: Array.from(ids.keys(), (name) => ({ name })), allowAutoTopicCreation: false };
+  for (const topic of (await cluster.ask(nodeId, METADATA, request)).topics as TopicMetadata[]) {
+    checkSameTopic(accepted(topic, `topic ${topic.name}`, 'Describe'), ids.get(topic.name));
+  }
 }
 
 /** Returns a name that a topic can have, or throws. */

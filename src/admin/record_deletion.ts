@@ -5,7 +5,14 @@ import type { ClusterClient } from './cluster_client.ts';
 import { topicConfigs } from './configs.ts';
 import { withDoubt } from './lost_response.ts';
 import { listOffsets, offsetsAt } from './offsets.ts';
-import { checkSameTopic, chosenPartitions, existingTopics, partitionsOf, partitionsText } from './partitions.ts';
+import {
+  checkSameTopic,
+  checkSameTopicsAt,
+  chosenPartitions,
+  existingTopics,
+  partitionsOf,
+  partitionsText,
+} from './partitions.ts';
 import type { DeletedRecords, RecordDeletion, TopicPartition } from './shapes/topics.ts';
 import { ordinaryTopics } from './topics.ts';
 
@@ -30,9 +37,14 @@ export async function planRecordDeletion(
   const ends = await offsetsAt(cluster, states, 'latest');
   const shrinkingByTime = states.filter((_, at) => atTime !== null && atTime[at]! > starts[at]!);
   if (shrinkingByTime.length > 0) await cluster.retrying(() => checkTimestamps(cluster, shrinkingByTime));
+  const planned =
+    before !== 'end' && 'plan' in before
+      ? new Map(before.plan.map((one) => [one.partition, one.newStartOffset]))
+      : null;
   const partitions = states.map(({ partition }, at) => {
     const [startOffset, endOffset] = [starts[at]!, ends[at]!];
-    const offset = before !== 'end' && 'offset' in before ? before.offset : (atTime?.[at] ?? endOffset);
+    const limit = before !== 'end' && 'offset' in before ? before.offset : (atTime?.[at] ?? endOffset);
+    const offset = planned === null ? limit : (planned.get(partition) ?? startOffset);
     if (offset > endOffset) {
       throw new AdminError(
         'invalid',
@@ -71,7 +83,11 @@ export async function deleteRecords(
     const response =
       leader === null
         ? new AdminError('unavailable', 'it has no leader')
-        : await orFailure(cluster.ask(leader, DELETE_RECORDS, body, timeoutMs));
+        : await orFailure(
+            checkSameTopicsAt(cluster, leader, new Map([[topic, found.topicId]])).then(() =>
+              cluster.ask(leader, DELETE_RECORDS, body, timeoutMs),
+            ),
+          );
     if (response instanceof AdminError) {
       for (const { partition } of led) errors.set(partition, `${topic}-${partition}: ${response.message}`);
       return;

@@ -63,7 +63,13 @@ export const recordDeletion = v.object({
   topicId: v.optional(v.string()),
   /** All, if left out. */
   partitions: v.optional(v.array(index)),
-  before: v.union([v.literal('end'), v.strictObject({ offset: position }), v.strictObject({ timeMs: moment })]),
+  before: v.union([
+    v.literal('end'),
+    v.strictObject({ offset: position }),
+    v.strictObject({ timeMs: moment }),
+    // The `partitions` of a dry run.
+    v.strictObject({ plan: v.array(v.object({ partition: index, newStartOffset: position })) }),
+  ]),
   dryRun: v.optional(v.boolean()),
 });
 export type RecordDeletion = v.InferOutput<typeof recordDeletion>;

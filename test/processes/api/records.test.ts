@@ -69,6 +69,17 @@ describe('records in the API', { timeout: 2 * hangLimitMs, skip: skipOnKafka }, 
     }
   });
 
+  test('a deletion by the plan of a dry run takes only what that has shown', async () => {
+    await fill(
+      'planned',
+      [0, 0, 1].map((partition, at) => ({ value: `${at}`, partition, timestampMs: BEGIN_MS + at })),
+    );
+    await api.send('POST', '/topics/planned/records-delete', {
+      before: { plan: [{ partition: 0, newStartOffset: 1 }] },
+    });
+    deepEqual((await all('planned', {})).values, [2, 1]);
+  });
+
   test('going on after any budget finds each match once', async () => {
     await fill(
       'wide',

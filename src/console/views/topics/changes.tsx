@@ -130,8 +130,6 @@ export function DeleteRecords({ name }: { name: string }): VNode {
     if (form.before === 'end') return 'end';
     return form.before === 'time' ? { timeMs: momentIn(form.time) } : { offset: Number(form.offset) };
   }
-  // The deletion reuses the time or offset of the dry run, because a time such as "1h ago" moves on.
-  const plan = async (before = limit()) => ({ before, ...(await ask(before, true)) });
   const options = {
     partition: partitions?.join(),
     all: form.before === 'end',
@@ -145,17 +143,17 @@ export function DeleteRecords({ name }: { name: string }): VNode {
       isDestructive
       command={{ verb: 'topic records-delete', operands: [name], options }}
       preview={{
-        run: plan,
+        run: () => ask(limit(), true),
         show: (effect) => <Excerpt label="partitions" rows={effect.partitions} columns={DELETION_COLUMNS} />,
       }}
-      run={({ before, topicId }) => ask(before, false, topicId).then(requireAll)}
+      run={({ partitions: plan, topicId }) => ask({ plan }, false, topicId).then(requireAll)}
       done={`Deleted records of ${name}`}
     >
       <p>Deleted records cannot be brought back.</p>
       <div class="columns">
         <Choice
           label="Records"
-          options={{ time: 'Before a time', offset: 'Before an offset', end: 'All, until you confirm' }}
+          options={{ time: 'Before a time', offset: 'Before an offset', end: 'All' }}
           {...bind('before')}
         />
         {form.before === 'time' && <MomentField {...bind('time')} />}

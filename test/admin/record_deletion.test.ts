@@ -1,0 +1,14 @@
+import { match } from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ClusterClient } from '../../src/admin/cluster_client.ts';
+import { deleteRecords } from '../../src/admin/record_deletion.ts';
+
+test('records stay if only their leader knows that the topic was created again', async () => {
+  const states = [{ partitionIndex: 0, errorCode: 0, leaderId: 1, replicaNodes: [1], isrNodes: [1] }];
+  const view = (topicId: string) => () =>
+    Promise.resolve({ topics: [{ name: 't', errorCode: 0, topicId, partitions: states }] });
+  const cluster = { options: {}, metadata: view('old'), ask: view('new') } as unknown as ClusterClient;
+  const partitions = [{ partition: 0, startOffset: 0, newStartOffset: 5, endOffset: 5, error: null }];
+  const done = await deleteRecords(cluster, { topic: 't', topicId: 'old', partitions, dryRun: true });
+  match(String(done.partitions[0]!.error), /created again/);
+});
