@@ -25,6 +25,8 @@ export class ObservedNode {
   readonly counters: CounterSums;
   readonly table: PartitionTable;
   readonly columns: PartitionColumns;
+  /** True while the node has not followed the quorum for some seconds. `HealthView` sets it. */
+  isOutOfTouch = false;
   readonly #image: MetadataImage;
   readonly #follower: MetadataFollower;
   #diskCheck: DiskCheck | undefined;
@@ -44,6 +46,12 @@ export class ObservedNode {
     );
     const published = new PublishedOffset(boot.publishedOffset);
     this.#follower = new MetadataFollower(disk, kernels, this.#directory, published, null, this.#image, partitionsMax);
+  }
+
+  /** The offset after the last record of the newest image. */
+  get metadataEnd(): number {
+    this.image();
+    return this.#follower.endOffset;
   }
 
   get #directory(): string {

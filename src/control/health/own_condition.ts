@@ -53,7 +53,16 @@ export class OwnCondition {
     const ready = phase === 'stopping' ? no('stopping') : started.isOk ? this.#readiness() : started;
     const brokerState = this.#progress.phase() === 'handing over' ? PENDING_SHUTDOWN : BROKER_STATES[phase];
     const joinState = this.#joinState();
-    return { phase, joinState, brokerState: this.#isBroker ? brokerState : null, started, ready, logs, remainingLogs };
+    return {
+      phase,
+      joinState,
+      brokerState: this.#isBroker ? brokerState : null,
+      isCaughtUp: isCaughtUp(metadata.member),
+      started,
+      ready,
+      logs,
+      remainingLogs,
+    };
   }
 
   /** Returns why no other node should stop now, in words that follow "node 1". Returns '' if this node is well. */

@@ -9,6 +9,7 @@ import type { ClusterClients } from './cluster_clients.ts';
 import { eventStream } from './event_stream.ts';
 import { failureOf, HttpError, jsonText } from './responses.ts';
 import type { InputReader } from './inputs.ts';
+import { Isolation } from './isolation.ts';
 import type { ApiCall, ApiHost, ApiRoute, ApiUser } from './route.ts';
 import { Shares } from './shares.ts';
 import { LATE, within } from './time_limit.ts';
@@ -44,12 +45,14 @@ export class Calls {
   readonly #rareLog: Log;
   readonly #authorizer: Authorizer;
   readonly #quotas: TimeQuotas;
+  readonly #isolation: Isolation;
 
   constructor(host: ApiHost, clients: ClusterClients, rareLog: Log) {
     this.#host = host;
     this.#clients = clients;
     this.#rareLog = rareLog;
     this.#quotas = new TimeQuotas(host);
+    this.#isolation = new Isolation(host, () => clients.brokers());
     this.#authorizer = buildAuthorizer(host.config.authorizer, host.node.image().acls, { denied() {} }, () => true);
   }
 
@@ -111,6 +114,7 @@ export class Calls {
     const over = Promise.withResolvers<void>();
     const checkLogin = async (): Promise<void> => {
       await checkReadable(this.#host);
+      await this.#isolation.check();
       // This brings the ACLs up to date.
       this.#host.node.image();
       if (!login.holds()) throw new HttpError(401, 'the login has ended; log in again');
@@ -154,7 +158,7 @@ export async function checkReadable({ node, clock }: HttpHost): Promise<void> {
 const LOGGED_FIELDS = [
   ['name', 'id', 'nodeId', 'topic', 'topics', 'partition', 'partitions', 'offsets', 'offset', 'replicas'],
   ['acls', 'principal', 'permission', 'operation', 'resourceType', 'resourceName', 'pattern', 'host'],
-  ['type', 'before', 'count', 'timeMs', 'startOffset'],
+  ['type', 'before', 'count', 'timeMs', 'startOffset', 'plan', 'newStartOffset'],
   ['entity', 'user', 'clientId', 'ip'],
 ].flat();
 const SUBJECT_LENGTH_MAX = 1000;

@@ -46,6 +46,11 @@ export class ClusterClients {
     return this.#open(`millrace-${this.#node.config.nodeId}`, undefined);
   }
 
+  /** Returns where each registered broker is. */
+  brokers(): ReturnType<BrokerLinks['routes']> {
+    return this.#links.routes();
+  }
+
   /** @param user undefined on a cluster that is not secured */
   borrow(user: Link['actsAs']): { readonly cluster: ClusterClient; readonly giveBack: () => void } {
     const key = user === undefined ? '' : `${user.address} ${user.principal}`;

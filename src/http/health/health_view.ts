@@ -22,7 +22,7 @@ export interface HealthHost {
   readonly clock: Clock;
   readonly log: Log;
   readonly mailboxes: readonly Mailbox[];
-  readonly node: { readonly shared: Pick<SharedMemory, 'stages' | 'stop'> } | null;
+  readonly node: { readonly shared: Pick<SharedMemory, 'stages' | 'stop'>; isOutOfTouch?: boolean } | null;
   readonly killProcess?: (() => void) | undefined;
 }
 
@@ -34,14 +34,16 @@ export class HealthView {
   readonly #beganMs: number;
   #watchdog: Watchdog | null = null;
   #reports = 0;
+  #caughtUpMs: number;
   #isAsking = false;
 
   constructor(host: HealthHost) {
     this.#host = host;
-    this.#beganMs = host.clock.monotonicMs();
+    this.#beganMs = this.#caughtUpMs = host.clock.monotonicMs();
     this.report = reportBeforeControl(host.config.joining !== null);
     host.mailboxes[0]!.receive(HEALTH, (report) => {
       this.report = report;
+      if (report.isCaughtUp) this.#caughtUpMs = host.clock.monotonicMs();
       this.#isAsking = false;
       if (this.#reports++ === 0) this.#look();
     });
@@ -83,7 +85,10 @@ export class HealthView {
 
   #look(): void {
     const { clock, mailboxes, node } = this.#host;
-    if (node !== null) this.#watchdog ??= this.#watchControl(node.shared);
+    if (node !== null) {
+      this.#watchdog ??= this.#watchControl(node.shared);
+      node.isOutOfTouch = clock.monotonicMs() - this.#caughtUpMs > OUT_OF_TOUCH_MS;
+    }
     this.#watchdog?.look(clock.monotonicMs(), this.#isRunning);
     this.#isAsking ||= mailboxes[0]!.send(ASK_HEALTH, null);
     clock.schedule(LOOK_MS, () => this.#look());
@@ -115,6 +120,7 @@ function reportBeforeControl(hasSeeds: boolean): HealthReport {
     phase: hasSeeds ? 'joining' : 'starting',
     joinState: hasSeeds ? 'seeking' : 'unregistered',
     brokerState: null,
+    isCaughtUp: false,
     started: waiting,
     ready: waiting,
     logs: 0,
@@ -131,6 +137,8 @@ const describeStuck = (thread: string, stuckMs: number): string =>
   `${thread} has taken no turn for ${Math.floor(stuckMs / 1000)} s`;
 
 const LOOK_MS = 500;
+/** Outlasts an ordinary election. */
+const OUT_OF_TOUCH_MS = 3000;
 /** A thread that is stuck for this long fails the probes. */
 const DEAD_MS = 10_000;
 /** The time that control gets to end the node itself, with an exit code. */

@@ -1,0 +1,59 @@
+import { AdminError, orFailure } from '../../admin/admin_error.ts';
+import type { Endpoint } from '../../client/peer_request.ts';
+import { DESCRIBE_STALLS } from '../../protocol/schema/millrace/20009_describe_stalls.ts';
+import { HttpError } from './responses.ts';
+import type { ApiHost } from './route.ts';
+import { within } from './time_limit.ts';
+
+/**
+ * Notices that the cluster goes on without this node. The node still knows deleted users and topics then, and would act for
+ * them on all brokers. If the whole quorum is down, nobody has newer metadata, and the API goes on.
+ */
+export class Isolation {
+  readonly #host: Pick<ApiHost, 'node' | 'cluster' | 'clock'>;
+  readonly #brokers: () => ReadonlyMap<number, Endpoint>;
+  readonly #asking = new Set<number>();
+  /** The end of the newest metadata that another broker has told. */
+  #newest = { nodeId: -1, appliedEnd: -1 };
+  #askedMs = -Infinity;
+  #firstRound: Promise<unknown> = Promise.resolve();
+
+  constructor(host: Pick<ApiHost, 'node' | 'cluster' | 'clock'>, brokers: () => ReadonlyMap<number, Endpoint>) {
+    this.#host = host;
+    this.#brokers = brokers;
+  }
+
+  /** Rejects while this node is out of touch with the controllers, and another broker has newer metadata. */
+  async check(): Promise<void> {
+    const { node, clock } = this.#host;
+    if (!node.isOutOfTouch) return;
+    const ageMs = clock.monotonicMs() - this.#askedMs;
+    if (ageMs >= ROUND_MS) {
+      this.#askedMs = clock.monotonicMs();
+      const others = [...this.#brokers()].filter(([id]) => id !== node.config.nodeId);
+      const round = Promise.allSettled(others.map(([nodeId, endpoint]) => this.#ask(nodeId, endpoint)));
+      // A frozen broker must not delay every request.
+      if (ageMs >= KNOWN_MS) this.#firstRound = within(WAIT_MS, round, { clock });
+    }
+    await this.#firstRound;
+    const { nodeId, appliedEnd } = this.#newest;
+    if (appliedEnd <= node.metadataEnd) return;
+    throw new HttpError(503, `this node is cut off from the controllers, and its metadata is old; use node ${nodeId}`);
+  }
+
+  async #ask(nodeId: number, endpoint: Endpoint): Promise<void> {
+    if (this.#asking.has(nodeId)) return;
+    this.#asking.add(nodeId);
+    using cluster = this.#host.cluster.fork();
+    cluster.learn(nodeId, endpoint);
+    const told = await orFailure(cluster.ask(nodeId, DESCRIBE_STALLS, { ofAllNodes: false }));
+    this.#asking.delete(nodeId);
+    if (told instanceof AdminError || told.appliedEnd <= this.#newest.appliedEnd) return;
+    this.#newest = { nodeId, appliedEnd: told.appliedEnd };
+  }
+}
+
+const ROUND_MS = 1000;
+/** A request waits for a new round if the last one is this old. */
+const KNOWN_MS = 5000;
+const WAIT_MS = 1000;

@@ -1,0 +1,24 @@
+import { equal, rejects } from 'node:assert/strict';
+import { test } from 'node:test';
+import { Isolation } from '../../../src/http/api/isolation.ts';
+import type { ApiHost } from '../../../src/http/api/route.ts';
+import { ManualClock } from '../manual_clock.ts';
+
+test('a node without controllers refuses only while it lacks metadata that another broker has told of', async () => {
+  const clock = new ManualClock();
+  const node = { isOutOfTouch: false, metadataEnd: 10, config: { nodeId: 1 } };
+  const ends = [10, 11, 0];
+  const fork = () => ({ learn() {}, ask: () => Promise.resolve({ appliedEnd: ends.shift() }), [Symbol.dispose]() {} });
+  const brokers = new Map([1, 2].map((id) => [id, { host: 'localhost', port: id }]));
+  const isolation = new Isolation({ node, clock, cluster: { fork } } as unknown as ApiHost, () => brokers);
+  await isolation.check();
+  equal(ends.length, 3);
+  node.isOutOfTouch = true;
+  await isolation.check();
+  for (let round = 0; round < 2; round++) {
+    clock.pass(60_000);
+    await rejects(isolation.check(), { status: 503, message: /use node 2/ });
+  }
+  node.metadataEnd = 11;
+  await isolation.check();
+});
