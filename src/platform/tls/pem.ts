@@ -1,27 +1,26 @@
 import type { KeyObject } from 'node:crypto';
 import { lateCrypto } from '../late_modules.ts';
-import { Der } from './der.ts';
+import { Der, SEQUENCE } from './der.ts';
 import { checkKeyIterations } from './iterations.ts';
 import { KEY_WITHOUT_CERTIFICATE, StoreError, unreadableKey, type Store } from './store.ts';
 
 /** Reads certificates and private keys in PEM, in any order. */
-export function readPem(text: string): Store {
+export function readPem(written: string): Store {
   // An environment variable often has a backslash and an n in place of each line break.
-  const blocks = [
-    ...text.replace(/(?:\\r)?\\n/g, '\n').matchAll(/-----BEGIN ([A-Z0-9 ]+)-----([^]*?)-----END \1-----/g),
-  ];
+  const text = written.replace(/(?:\\r)?\\n/g, '\n').replace(COMMENTED_BEGIN, '');
+  const blocks = [...text.matchAll(/-----BEGIN ([A-Z0-9 ]+)-----([^]*?)-----END \1-----/g)];
   if (blocks.length < text.split('-----BEGIN ').length - 1) throw new StoreError('it is cut off');
-  const labelled = (ending: string): string[] =>
-    blocks.filter(([, label]) => label!.endsWith(ending)).map(([, label, body]) => withLines(label!, body!));
+  const labelled = (ending: string): typeof blocks => blocks.filter(([, label]) => label!.endsWith(ending));
   if (labelled('PKCS7').length > 0) throw new StoreError('it is PKCS #7; convert it with openssl pkcs7 -print_certs');
-  const certificates = labelled('CERTIFICATE').map((pem) => new (lateCrypto().X509Certificate)(pem));
+  const found = labelled('CERTIFICATE');
+  const certificates = found.map(([, label, body]) => new (lateCrypto().X509Certificate)(withLines(label!, body!)));
   return {
-    trusted: certificates,
+    trusted: certificates.filter((_, at) => !isDistrusted(Buffer.from(found[at]![2]!, 'base64'))),
     keys(password) {
       const encrypted = blocks.filter(([, label]) => label === 'ENCRYPTED PRIVATE KEY');
       checkKeyIterations(encrypted.map(({ 2: body }) => new Der(Buffer.from(body!, 'base64'))));
-      return labelled('PRIVATE KEY').map((pem) => {
-        const key = privateKeyOf(pem, password);
+      return labelled('PRIVATE KEY').map(([, label, body]) => {
+        const key = privateKeyOf(withLines(label!, body!), password);
         if (certificates.length === 0) throw new StoreError('it has no certificate; put that into the same file');
         const own = certificates.find((certificate) => certificate.checkPrivateKey(key));
         if (own === undefined) throw new StoreError(KEY_WITHOUT_CERTIFICATE);
@@ -29,6 +28,16 @@ export function readPem(text: string): Store {
       });
     },
   };
+}
+
+/** Whether the purposes that OpenSSL's TRUSTED CERTIFICATE lists behind a certificate rule out TLS. Node drops them. */
+function isDistrusted(bytes: Buffer): boolean {
+  const rest = bytes.subarray(new Der(bytes).encoded.length);
+  if (rest[0] !== SEQUENCE) return false;
+  const hasTls = (list: Der): boolean => list.children.some(({ identifier }) => TLS_PURPOSES.has(identifier));
+  return new Der(rest).children.some((list) =>
+    list.tag === SEQUENCE ? !hasTls(list) : list.tag === REJECTED_PURPOSES && hasTls(list),
+  );
 }
 
 /** Restores the lines that OpenSSL expects. A value in a properties file has spaces or nothing in their place. */
@@ -47,3 +56,9 @@ function privateKeyOf(key: string, password: string | null): KeyObject {
     throw unreadableKey(error);
   }
 }
+
+/** OpenSSL skips a block whose first line is commented out, so people remove an authority that way. */
+const COMMENTED_BEGIN = /^[ \t]*[#;/][#;/ \t]*-----BEGIN /gm;
+const REJECTED_PURPOSES = 0xa0;
+/** serverAuth, clientAuth and anyExtendedKeyUsage */
+const TLS_PURPOSES: ReadonlySet<string> = new Set(['1.3.6.1.5.5.7.3.1', '1.3.6.1.5.5.7.3.2', '2.5.29.37.0']);

@@ -124,6 +124,20 @@ test('a store that is half written is refused', (t) => {
   assert.match(String(readTrusted({ pemCertificates: fixture('ec.chain').toString().slice(0, -50) })), /cut off/);
 });
 
+test('a certificate that is commented out, or marked as not for TLS, is not trusted', () => {
+  const root = fixture('root.pem').toString();
+  const countWith = (text: string) => readTrusted({ pemCertificates: fixture('middle.pem').toString() + text }).length;
+  assert.deepEqual([`# A name\n${root}`, `#${root}`, root.replace(/^/gm, '# ')].map(countWith), [2, 1, 1]);
+  const marked = (tag: string, purpose: string): string => {
+    const purposes = Buffer.from(`300c${tag}0a06082b060105050703${purpose}`, 'hex');
+    const body = Buffer.concat([new X509Certificate(root).raw, purposes]).toString('base64');
+    return `-----BEGIN TRUSTED CERTIFICATE-----${body}-----END TRUSTED CERTIFICATE-----`;
+  };
+  const [trusted, rejected, clients, mail] = ['30', 'a0', '02', '04'];
+  assert.deepEqual([marked(trusted, clients), marked(rejected, mail)].map(countWith), [2, 2]);
+  assert.deepEqual([marked(trusted, mail), marked(rejected, clients)].map(countWith), [1, 1]);
+});
+
 test('values of BER may lack a length, and split their bytes', () => {
   const value = new Der(Buffer.from('3080' + '2480' + '040161' + '04026263' + '0000' + '020107' + '0000', 'hex'));
   assert.deepEqual([value.at(0).octets.toString(), value.at(1).integer], ['abc', 7]);
