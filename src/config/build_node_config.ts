@@ -104,6 +104,7 @@ export function buildNodeConfig(
     roles,
     rack: values.textOrNull('broker.rack'),
     shards,
+    appliesDynamicTls: values.boolean('millrace.ssl.dynamic.enable'),
     startTimeoutMs: values.number('millrace.start.timeout.ms'),
     watchdogExitMs: values.number('millrace.watchdog.exit.ms') || Infinity,
     hasFastPaths: values.boolean('millrace.fast.paths.enable'),

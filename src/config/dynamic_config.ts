@@ -1,6 +1,6 @@
 import { parseAddressCaps } from './address_caps.ts';
 import type { DynamicConfigs } from './dynamic_configs.ts';
-import { tlsOfNode, withDynamicTls, withOnlyDynamicTrust } from './dynamic_tls.ts';
+import { needsStartFile, tlsOfNode, withDynamicTls, withOnlyDynamicTrust } from './dynamic_tls.ts';
 import { findDynamicKey, TOPIC_CONFIGS, type NumberKey, type TopicKeyName } from './keys.ts';
 import { readListenerKey } from './listener_keys.ts';
 import type { NodeConfig } from './node_config.ts';
@@ -33,6 +33,7 @@ export class DynamicConfig {
     const values = new Map<string, ConfigValue>();
     for (const layer of this.layers(dynamic)) {
       for (const [name, text] of layer) {
+        if (needsStartFile(this.#written, name)) ignored.push(`${name} counts only in the start file`);
         const ofListener = readListenerKey(name);
         const key = ofListener === null ? findDynamicKey(name) : ofListener.base;
         // Like Kafka, allow unknown names, because plug-ins may use them. Read-only keys cannot be set this way.
@@ -121,7 +122,12 @@ function withTls(config: NodeConfig, { node }: DynamicConfigs, ignored: string[]
   const changed = new Map<string, ListenerTls>();
   for (const written of tlsOfNode(config)) {
     const tls = withDynamicTls(written, node);
-    if (typeof tls === 'string') {
+    if (tls === written) continue;
+    if (!config.appliesDynamicTls) {
+      ignored.push(
+        `the TLS configs of ${written.listener} in the metadata are ignored, because millrace.ssl.dynamic.enable is false`,
+      );
+    } else if (typeof tls === 'string') {
       const rest = withOnlyDynamicTrust(written, node);
       changed.set(rest.listener, rest);
       const exception = rest === written ? '' : ', except for ssl.truststore.* and ssl.client.auth';
@@ -129,7 +135,7 @@ function withTls(config: NodeConfig, { node }: DynamicConfigs, ignored: string[]
         ? 'this listener refuses new connections until its TLS configs in the metadata are corrected'
         : `the TLS configs of this listener in the metadata are ignored${exception}`;
       ignored.push(`${tls}; ${effect}`);
-    } else if (tls !== written) changed.set(tls.listener, tls);
+    } else changed.set(tls.listener, tls);
   }
   const update = <User extends { readonly tls: ListenerTls | null }>(user: User): User =>
     user.tls ? { ...user, tls: changed.get(user.tls.listener) ?? user.tls } : user;

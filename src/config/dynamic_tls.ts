@@ -1,6 +1,6 @@
 import type { Network } from '../port/network.ts';
 import type { DynamicConfigs } from './dynamic_configs.ts';
-import { readListenerKey } from './listener_keys.ts';
+import { isLoginKey, readListenerKey } from './listener_keys.ts';
 import type { NodeConfig } from './node_config.ts';
 import { isBelow } from './secrets.ts';
 import { isPlaceholder } from './slips.ts';
@@ -50,13 +50,15 @@ export function dynamicTlsProblem(
   after: DynamicConfigs,
   network: Pick<Network, 'checkTls'>,
 ): string | null {
+  const fixed = [...after.node].find(([name, text]) => before.node.get(name) !== text && needsStartFile(config, name));
+  if (fixed !== undefined) return `${fixed[0]} cannot change at run time; change the start file and restart the node`;
   const { toBrokers, toControllers } = config.links;
   for (const written of tlsOfNode(config)) {
     const textOf = ({ node }: DynamicConfigs): string => JSON.stringify([...changesOf(written, node)]);
     if (textOf(before) === textOf(after)) continue;
     const next = withDynamicTls(written, after.node);
     if (typeof next === 'string') return next;
-    const present = withDynamicTls(written, before.node);
+    const present = config.appliesDynamicTls ? withDynamicTls(written, before.node) : written;
     const isAllowed = (key: string): boolean => written.configs.get(key)?.trim().toLowerCase() === 'true';
     const problem = network.checkTls(next, {
       settings: typeof present === 'string' ? written : present,
@@ -70,6 +72,19 @@ export function dynamicTlsProblem(
     return `The listener ${written.listener} cannot change its TLS configs: ${problem}${remark}`;
   }
   return null;
+}
+
+/** Whether a config decides who gets in at a listener of this node, and counts only in the start file. */
+export function needsStartFile({ listeners, http }: NodeConfig, name: string): boolean {
+  const key = readListenerKey(name);
+  if (key === null) return false;
+  const listener = listeners.find((one) => one.name.toLowerCase() === key.listener);
+  if (listener === undefined) {
+    return key.listener === http.tls?.listener.toLowerCase() && key.base.name.startsWith('ssl.');
+  }
+  return key.base.name === 'ssl.principal.mapping.rules'
+    ? listener.tls !== null
+    : listener.sasl !== null && isLoginKey(key.base.name);
 }
 
 /** Returns the settings of each listener with TLS that this node has, or connects to. */

@@ -20,6 +20,8 @@ export interface HttpConfig {
   readonly isRequired: boolean;
   /** Null without `millrace.http.tls.enable`. */
   readonly tls: ListenerTls | null;
+  /** The listeners because of which a certificate is a login. Empty if none is, or if HTTP has its own configs for that. */
+  readonly certificateListeners: readonly string[];
   /** Whether the start file shows that the cluster has authentication or an authorizer. */
   readonly isSecured: boolean;
   /** `millrace.http.public.names.enable` */
@@ -59,14 +61,17 @@ interface OtherListener extends Address {
 export function readHttpConfig(values: ConfigValues, node: Surroundings | null, findings: Findings): HttpConfig {
   const others = node?.listeners ?? [];
   const listener = readListener(values, others, findings);
-  const tls =
-    listener !== null && values.boolean('millrace.http.tls.enable') ? readTls(values, others, findings) : null;
+  const { tls, certificateListeners } =
+    listener !== null && values.boolean('millrace.http.tls.enable')
+      ? readTls(values, others, findings)
+      : { tls: null, certificateListeners: [] };
   const isSecured =
     values.text('authorizer.class.name') !== '' || asksForCertificate(tls) || (node !== null && hasLogins(node));
   return {
     listener,
     isRequired: values.isWritten(KEY),
     tls,
+    certificateListeners,
     isSecured,
     hasPublicNames: values.boolean('millrace.http.public.names.enable'),
     lagIntervalMs: values.number('millrace.http.lag.interval.ms'),
@@ -124,12 +129,38 @@ function isNetwork(text: string): boolean {
   return hostKind(host).startsWith('ip') && isWellFormedHost(host) && Number(bits) <= 8 * octetsOf(host).length;
 }
 
-function readTls(values: ConfigValues, others: readonly OtherListener[], findings: Findings): ListenerTls | null {
+function readTls(
+  values: ConfigValues,
+  others: readonly OtherListener[],
+  findings: Findings,
+): Pick<HttpConfig, 'tls' | 'certificateListeners'> {
   const tls = readListenerTls(values, HTTP_LISTENER, 'SSL', 'server', findings);
-  if (tls === null || !tls.inheritsClientAuth) return tls;
+  if (tls === null || !tls.inheritsClientAuth) return { tls, certificateListeners: [] };
   // The common key makes a certificate a login only if it does so for a listener. It never locks out probes, which have none.
-  const isLogin = others.some((other) => other.tls?.inheritsClientAuth && asksForCertificate(other.tls));
-  return { ...tls, clientAuth: isLogin ? 'requested' : 'none' };
+  const asking = others.filter((other) => other.tls?.inheritsClientAuth && asksForCertificate(other.tls));
+  const hasOwnTrust = [...values.all()].some(({ key }) => OWN_TRUST_KEY.test(key.name));
+  const isLogin = asking.length > 0 && (hasOwnTrust || asking.every((other) => trustsAlike(other.tls, tls)));
+  return {
+    tls: { ...tls, clientAuth: isLogin ? 'requested' : 'none' },
+    certificateListeners: isLogin && !hasOwnTrust ? asking.map(({ name }) => name) : [],
+  };
+}
+
+const OWN_TRUST_KEY = /^listener\.name\.http\.ssl\.truststore\.(?:location|certificates)$/i;
+
+/** Returns why certificates are no login any more, or null. `listeners` have the configs that were set at run time. */
+export function certificateLoginProblem(http: HttpConfig, listeners: readonly OtherListener[]): string | null {
+  const changed = listeners.find(
+    ({ name, tls }) => http.certificateListeners.includes(name) && !trustsAlike(tls, http.tls!),
+  );
+  if (changed === undefined) return null;
+  return `the listener ${changed.name} no longer accepts the same certificates; set listener.name.http.ssl.truststore.location in the start file`;
+}
+
+function trustsAlike(listener: ListenerTls | null, http: ListenerTls): boolean {
+  const storeOf = ({ trust }: ListenerTls): string | null =>
+    trust && ('path' in trust ? trust.path : trust.pemCertificates);
+  return asksForCertificate(listener) && !listener!.refusesClients && storeOf(listener!) === storeOf(http);
 }
 
 function hasLogins({ listeners, links }: Surroundings): boolean {

@@ -23,6 +23,8 @@ export interface NodeConfig {
   readonly shards: number;
   /** `millrace.start.timeout.ms`: a start that makes no progress for this time fails. */
   readonly startTimeoutMs: number;
+  /** `millrace.ssl.dynamic.enable` */
+  readonly appliesDynamicTls: boolean;
   /** `millrace.watchdog.exit.ms`: a thread that is stuck for this time ends the node. Infinity for never. */
   readonly watchdogExitMs: number;
   /** `millrace.fast.paths.enable` */

@@ -34,6 +34,7 @@ import { QuorumMeter } from './quorum/quorum_meter.ts';
 import type { QuorumRequests } from './quorum/quorum_requests.ts';
 import { VoterPlace } from './quorum/voter_place.ts';
 import type { LocalReplicas } from './logs/local_replicas.ts';
+import { withStoredTls } from './stored_tls.ts';
 import { UncleanElections } from './unclean_elections.ts';
 
 export interface ClusterMetadataOptions {
@@ -79,7 +80,7 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
    * can read it. Returns null, or why the node cannot start.
    */
   applied: () => string | null = () => null;
-  /** Called when a dynamic config of this broker, or the cluster-wide default, changed. */
+  /** Called when a dynamic config of this broker, or the cluster-wide default, may have changed. */
   configured: () => void = () => {};
   /** Called when this node begins to make decisions. */
   activated: () => void = () => {};
@@ -89,6 +90,8 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
   changed: () => void = () => {};
   /** It is not told of the old changes that the start reads. */
   observer: MetadataObserver | null = null;
+  /** The configuration that holds from `open` until the metadata is known. */
+  earlyConfig: NodeConfig;
   readonly #options: ClusterMetadataOptions;
   #member: QuorumMember | null = null;
   #ownVoter: OwnVoter | null = null;
@@ -108,6 +111,7 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
     const { ports, config, directories, localReplicas, index, columns, columnsWriter, publishedOffset, advanced } =
       options;
     const { disk, kernels } = ports;
+    this.earlyConfig = config;
     this.#reports = new LeaderReports(ports.log, config.nodeId);
     this.#uncleanElections = new UncleanElections(ports.log);
     this.#meter = new QuorumMeter(options.counters, config.nodeId);
@@ -141,6 +145,10 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
     const { clusterId } = directories;
     const files = openMetadataLog(ports, config, directories);
     if (typeof files === 'string') return `Cannot open the metadata log: ${files}`;
+    const early = withStoredTls(ports, config, files);
+    if (typeof early === 'string') return early;
+    this.earlyConfig = early;
+    this.#options.links.toControllers.tls = early.links.toControllers.tls;
     let problem: string | null = null;
     this.failed = (why) => (problem ??= why);
     const failed = (why: string): void => this.#fail(why);
@@ -296,6 +304,7 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
       if (problem !== null) return this.#fail(problem);
       this.observer?.applied(this.#isKnown ? 'snapshot' : 'start');
       this.#isKnown = true;
+      this.configured();
       this.#reportLeader();
     } else {
       const problem = metadata.advance(highWatermark);

@@ -520,6 +520,7 @@ export class ControlThread implements ChannelHandler {
   }
 
   #effectiveConfig(): NodeConfig {
+    if (!this.#metadata.isKnown) return this.#metadata.earlyConfig;
     const dynamic = this.#metadata.image.configs.ofBroker(this.#config.nodeId);
     return new DynamicConfig(this.#config).effective(dynamic).config;
   }

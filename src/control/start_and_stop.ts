@@ -60,11 +60,12 @@ export function buildStartAndStop(options: StartAndStopOptions): StartAndStop {
 export function spawnShards(
   { threads, mailbox }: ControlPorts,
   config: NodeConfig,
-  { directories, memory }: Foundation,
+  { directories, memory, metadata }: Foundation,
   exited: (thread: number, failure: ThreadFailure | null) => void,
 ): void {
   const boot: ObservedBoot = {
     config: { ...config, joining: null },
+    earlyListeners: metadata.earlyConfig.listeners,
     clusterId: directories.clusterId,
     incarnationId: directories.incarnationId,
     shared: memory.shared,

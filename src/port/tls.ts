@@ -29,6 +29,12 @@ export interface TlsSettings {
   readonly cipherSuites: readonly string[];
 }
 
+/** Returns `settings`, with those of `other` that decide which peers are accepted. */
+export function withTrustOf<Settings extends TlsSettings>(settings: Settings, other: TlsSettings): Settings {
+  const { trust, clientAuth, refusesClients = false } = other;
+  return { ...settings, trust, clientAuth, refusesClients };
+}
+
 export interface StoreFile {
   readonly path: string;
   /** As configured. The content decides, because Java also reads PKCS12 where JKS is configured. */

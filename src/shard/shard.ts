@@ -19,6 +19,7 @@ import {
 import { CONTROL, ThreadCalls } from '../calls/thread_calls.ts';
 import { WorkTimer } from '../calls/work_timer.ts';
 import type { Coordinators } from '../coordinator/coordinators.ts';
+import { CLUSTER_DEFAULT } from '../metadata/configs_image.ts';
 import { MetadataFollower } from '../metadata/metadata_follower.ts';
 import { MetadataImage } from '../metadata/metadata_image.ts';
 import { METADATA_TOPIC_DIRECTORY } from '../metadata/metadata_topic.ts';
@@ -178,6 +179,7 @@ export class Shard implements ChannelHandler {
     // The first records of a cluster are its features and its users, in one batch.
     const users = (): MetadataImage | null => (image.features.levels.size > 0 ? image : null);
     this.#network = buildNetwork({ ...common, users, addressQuotas: this.#addressQuotas }, this.#networkHost());
+    if (boot.earlyListeners) this.#network.gate.configure({ ...config, listeners: boot.earlyListeners });
     const writeMarker = writingToOwnedLogs(this.#replicas, () => this.#coordinators);
     this.#links = buildTransactionLinks(common, writeMarker);
     this.#coordinators = buildCoordinators(common, this.#replicas, this.#links);
@@ -356,9 +358,12 @@ export class Shard implements ChannelHandler {
   #applyMetadata(): void {
     const { quotas } = this.#requests.image;
     const quotasVersion = quotas.version;
+    const wasEmpty = this.#metadata.endOffset === 0;
     const problem = this.#metadata.catchUp(this.#replicas.applier);
     // With only a part of the metadata the shard cannot continue. The node ends and reports the reason.
     if (problem !== null) throw new Error(`cannot apply the metadata log: ${problem}`);
+    // The first metadata replaces `earlyListeners`, even if it has no config of this node.
+    if (wasEmpty && this.#metadata.endOffset > 0) this.#replicas.applier.brokerConfigured(CLUSTER_DEFAULT);
     this.#replicas.applier.settle();
     this.#coordinators.configured();
     this.#links.metadataChanged();

@@ -1,5 +1,5 @@
 import type { Uuid } from '../base/uuid.ts';
-import type { NodeConfig } from '../config/node_config.ts';
+import type { ListenerConfig, NodeConfig } from '../config/node_config.ts';
 import type { SharedMemory } from '../shared-memory/layout.ts';
 
 /** What control gives to a new shard: plain data and shared memory, which can be cloned. */
@@ -7,6 +7,8 @@ export interface ShardBoot {
   /** Number of the shard, from 1. */
   readonly thread: number;
   readonly config: NodeConfig;
+  /** The listeners with the TLS settings that hold until the metadata is known. Without it, those of `config` do. */
+  readonly earlyListeners?: readonly ListenerConfig[];
   readonly clusterId: string;
   /** Random id of this process, which is in the registration of the broker. */
   readonly incarnationId: Uuid;

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { DynamicConfig } from '../../src/config/dynamic_config.ts';
 import { dynamicTlsProblem } from '../../src/config/dynamic_tls.ts';
 import { combinationProblem } from '../../src/config/dynamic_validation.ts';
+import { certificateLoginProblem } from '../../src/config/http_config.ts';
 import type { TlsReplacement } from '../../src/port/network.ts';
 import { resolveFile, resolveNode } from './sources.ts';
 
@@ -129,4 +130,39 @@ test('a certificate can be renewed at run time although its key is a secret of t
   const { written } = resolveNode(`${LISTENERS}ssl.keystore.key=k\nssl.keystore.certificate.chain=old`);
   const after = dynamic({ 'listener.name.a.ssl.keystore.certificate.chain': 'new' });
   assert.equal(combinationProblem(written, dynamic({}), after), null);
+});
+
+const WITH_HTTPS = `${FILE}ssl.client.auth=required\nmillrace.http.tls.enable=true\n`;
+
+test('HTTP inherits logins by certificate only while the listener has the same trust store', () => {
+  const isLogin = (lines: string, stored: Record<string, string> = {}) => {
+    const { http, listeners } = new DynamicConfig(resolveNode(WITH_HTTPS + lines)).effective(dynamic(stored)).config;
+    return http.tls!.clientAuth !== 'none' && certificateLoginProblem(http, listeners) === null;
+  };
+  const key = 'listener.name.a.ssl.truststore.location';
+  assert.equal(isLogin('', { [key]: '/etc/keys/trust.jks' }), true);
+  assert.equal(isLogin('', { [key]: '/etc/keys/new' }), false);
+  assert.equal(isLogin('', { [key]: '/not/allowed' }), false);
+  assert.equal(isLogin('', { 'ssl.client.auth': 'none' }), false);
+  assert.equal(isLogin(`${key}=/etc/keys/new`), false);
+  assert.equal(isLogin('listener.name.http.ssl.truststore.location=/own', { [key]: '/etc/keys/new' }), true);
+});
+
+test('a config of logins that counts only in the start file is refused at run time, or else warned of', () => {
+  const config = resolveNode(WITH_HTTPS);
+  for (const key of ['http.ssl.truststore.location', 'a.ssl.principal.mapping.rules', 'b.plain.sasl.jaas.config']) {
+    const stored = dynamic({ [`listener.name.${key}`]: 'x' });
+    assert.match(dynamicTlsProblem(config, dynamic({}), stored, { checkTls: () => null })!, /start file/);
+    assert.equal(dynamicTlsProblem(config, stored, stored, { checkTls: () => null }), null);
+    assert.match(new DynamicConfig(config).effective(stored).ignored.join(), /only in the start file/);
+  }
+});
+
+test('stored configs that are switched off neither apply nor hold up their own removal', () => {
+  const config = resolveNode(`${FILE}millrace.ssl.dynamic.enable=false`);
+  const { tls } = config.listeners[0]!;
+  const stored = dynamic({ 'listener.name.a.ssl.truststore.location': '/etc/keys/new' });
+  assert.equal(new DynamicConfig(config).effective(stored).config.listeners[0]!.tls, tls);
+  const checkTls = (_: unknown, replaced?: TlsReplacement) => (replaced!.settings === tls ? null : 'other stores');
+  assert.equal(dynamicTlsProblem(config, stored, dynamic({}), { checkTls }), null);
 });

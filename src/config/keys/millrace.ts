@@ -41,6 +41,7 @@ export const MILLRACE_KEYS = [
   ['millrace.seeds', 'LIST', null, NOT_EMPTY, 'HIGH', 'read-only'],
   ['millrace.shards', 'INT', null, between(1, 62), 'HIGH', 'read-only'],
   ['millrace.ssl.allowed.directories', 'LIST', '', ANY, 'LOW', 'read-only'],
+  ['millrace.ssl.dynamic.enable', 'BOOLEAN', 'true', ANY, 'LOW', 'read-only'],
   ['millrace.start.timeout.ms', 'LONG', '60000', atLeast(1), 'LOW', 'read-only'],
   ['millrace.transactions.bytes.max', 'LONG', null, between(1_048_576, 8_589_934_592), 'MEDIUM', 'read-only'],
   ['millrace.watchdog.exit.ms', 'LONG', '0', atLeast(0), 'LOW', 'read-only'],
@@ -119,6 +120,8 @@ export const MILLRACE_EFFECTS: Readonly<Record<(typeof MILLRACE_KEYS)[number][0]
     'Number of threads that serve connections and partitions. Default: one for each available core, but one on two cores.',
   'millrace.ssl.allowed.directories':
     'Directories in which key stores and trust stores may lie that are named at run time. Those of the stores in the start file are always allowed.',
+  'millrace.ssl.dynamic.enable':
+    'Whether TLS configs that were set at run time apply. Turn it off while you correct some that lock the node out.',
   'millrace.start.timeout.ms':
     'The start fails after this time without progress, that is, if no log and no listener has been opened.',
   'millrace.transactions.bytes.max':

@@ -8,6 +8,8 @@ export class TlsAcceptor {
   readonly queue: HandshakeQueue;
   readonly events: AcceptorEvents;
   #wanted: ReloadingContext;
+  /** While the wanted settings are refused: the former ones, with the wanted trust store and `ssl.client.auth`. */
+  #onlyTrust: ReloadingContext | null = null;
   /** The last settings that could be used. Their files are followed for as long as the wanted ones are refused. */
   #used: ReloadingContext;
   #context: TlsContext;
@@ -32,14 +34,19 @@ export class TlsAcceptor {
 
   /** Returns the newest context that is good. */
   context(): TlsContext {
-    if (this.#use(this.#wanted) !== null) this.#use(this.#used);
+    for (const source of [this.#wanted, this.#onlyTrust, this.#used]) {
+      if (source !== null && this.#use(source) === null) break;
+    }
     return this.#context;
   }
 
   /** Works like `Listener.configure`. */
   configure(wanted: ReloadingContext): string | null {
     this.#wanted = wanted;
-    return this.#use(wanted);
+    const problem = this.#use(wanted);
+    this.#onlyTrust = problem === null ? null : this.#used.trustingAs(wanted);
+    if (this.#onlyTrust !== null) this.#use(this.#onlyTrust);
+    return problem;
   }
 
   #use(source: ReloadingContext): string | null {

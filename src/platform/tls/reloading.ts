@@ -1,5 +1,5 @@
 import type { Log } from '../../port/log.ts';
-import type { TlsSettings } from '../../port/tls.ts';
+import { withTrustOf, type TlsSettings } from '../../port/tls.ts';
 import { isValidNow, servesOnly } from './chains.ts';
 import { TlsContext } from './context.ts';
 import { stampOf } from './stores.ts';
@@ -15,18 +15,7 @@ export class TlsContexts {
   }
 
   of(settings: TlsSettings): ReloadingContext {
-    const { keys, trust, clientAuth, checksHostName, acceptsAnyServer, pins, protocols, cipherSuites } = settings;
-    const content = JSON.stringify([
-      keys,
-      trust,
-      clientAuth,
-      settings.refusesClients,
-      checksHostName,
-      acceptsAnyServer,
-      pins,
-      protocols,
-      cipherSuites,
-    ]);
+    const content = contentOf(settings);
     const context = this.#byContent.get(content) ?? new ReloadingContext(settings, this.#log);
     // The map is in the order of the last use.
     this.#byContent.delete(content);
@@ -34,6 +23,21 @@ export class TlsContexts {
     if (this.#byContent.size > CONTEXTS_MAX) this.#byContent.delete(this.#byContent.keys().next().value!);
     return context;
   }
+}
+
+function contentOf(settings: TlsSettings): string {
+  const { keys, trust, clientAuth, checksHostName, acceptsAnyServer, pins, protocols, cipherSuites } = settings;
+  return JSON.stringify([
+    keys,
+    trust,
+    clientAuth,
+    settings.refusesClients === true,
+    checksHostName,
+    acceptsAnyServer,
+    pins,
+    protocols,
+    cipherSuites,
+  ]);
 }
 
 /**
@@ -75,6 +79,17 @@ export class ReloadingContext {
       this.#log?.error(SERVES_ONLY, { subject: subjectOf(context.keys[0]!.chain[0]!.raw) });
     }
     return context;
+  }
+
+  /** Returns a context with the keys of this one, which accepts the peers that `other` would. */
+  trustingAs(other: ReloadingContext): ReloadingContext {
+    const settings = withTrustOf(this.#settings, other.#settings);
+    if (contentOf(settings) === contentOf(this.#settings)) return this;
+    const mixed = new ReloadingContext(settings, this.#log);
+    // The key store may be damaged by now.
+    const loaded = TlsContext.load(settings, this.#context?.keys);
+    if (typeof loaded !== 'string') mixed.#context = loaded;
+    return mixed;
   }
 
   #load(): void {

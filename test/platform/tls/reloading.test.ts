@@ -35,3 +35,13 @@ test('a listener follows its former trust store while changed settings are refus
   writeFileSync(path, fixture('middle.pem'));
   assert.equal(acceptor.context().trusted!.length, 1);
 });
+
+test('a listener takes the trust store of changed settings whose key store is missing', (t) => {
+  const trusting = (...names: string[]) => settings({ trust: { pemCertificates: names.map(fixture).join('') } });
+  const first = new ReloadingContext(trusting('root.pem', 'middle.pem'), null);
+  const acceptor = TlsAcceptor.open(first, new HandshakeQueue(null), {}) as TlsAcceptor;
+  t.after(() => acceptor.close());
+  const keys = { path: '/missing', type: 'PEM', password: null, keyPassword: null } as const;
+  assert.match(acceptor.configure(new ReloadingContext({ ...trusting('middle.pem'), keys }, null))!, /ENOENT/);
+  assert.equal(acceptor.context().trusted!.length, 1);
+});
