@@ -1,3 +1,4 @@
+import { ADMINISTRATOR } from '../config/secure_config.ts';
 import { METADATA_VERSION_OF, metadataVersionName } from '../metadata/features.ts';
 import type { MetadataImage } from '../metadata/metadata_image.ts';
 import { metadataRecord } from '../metadata/metadata_record.ts';
@@ -19,11 +20,14 @@ type Change = Upsertion | AlterUserScramCredentialsRequest['deletions'][number];
 /**
  * Plans AlterUserScramCredentials (KIP-554). Each user gets one result. As in Kafka, a request can change only one
  * credential of a user.
+ *
+ * @param isSecure `millrace.secure`
  */
 export function planScramChanges(
   state: ScramState,
   { deletions, upsertions }: AlterUserScramCredentialsRequest,
   digests: Digests,
+  isSecure = false,
 ):
   | { readonly records: readonly MetadataRecord[]; readonly results: AlterUserScramCredentialsResponse['results'] }
   | DecisionRejection {
@@ -41,6 +45,7 @@ export function planScramChanges(
     const exists = state.scram.of(mechanism.type, name) !== undefined;
     if (!('salt' in change)) {
       if (!exists) return rejection(ErrorCode.RESOURCE_NOT_FOUND, `The user has no credential for ${mechanism.name}.`);
+      if (isSecure && name === ADMINISTRATOR) return KEEPS_ADMINISTRATOR;
       records.push(metadataRecord(removeUserScramCredentialRecord, 0, change));
       credentials--;
       return null;
@@ -97,6 +102,11 @@ const UNKNOWN_MECHANISM = rejection(
 const TOO_OLD = rejection(
   ErrorCode.UNSUPPORTED_VERSION,
   `SCRAM needs metadata.version ${metadataVersionName(METADATA_VERSION_OF.scram)} or later.`,
+);
+/** The next active controller would create the user again, perhaps with a first password that was replaced long ago. */
+const KEEPS_ADMINISTRATOR = rejection(
+  ErrorCode.POLICY_VIOLATION,
+  `With millrace.secure, the user ${ADMINISTRATOR} cannot be deleted. Give it a new password instead.`,
 );
 const FULL = rejection(
   ErrorCode.POLICY_VIOLATION,

@@ -64,3 +64,11 @@ test('at the limit of credentials, passwords can still be changed', (t) => {
   t.mock.getter(image.scram, 'size', () => 99_999);
   equal(alter(image, [{ name: 'b' }, { name: 'c' }, {}]), 'NONE,POLICY_VIOLATION,NONE');
 });
+
+test('with millrace.secure, every user but the administrator can be deleted', () => {
+  const image = emptyImage();
+  alter(image, [{ name: 'admin' }, {}]);
+  const deletions = ['admin', 'a'].map((name) => ({ name, mechanism: 1 }));
+  commit(image, planScramChanges(image, { upsertions: [], deletions }, simDigests, true));
+  equal(alter(image, [], ['admin', 'a']), 'NONE,RESOURCE_NOT_FOUND');
+});

@@ -99,7 +99,7 @@ export class SecurityChanges {
     return link.executor(Call.AlterUserScramCredentials, (body, answer) =>
       this.#decisions.decide(
         false,
-        ({ image }) => planScramChanges(image, body, this.#ports.digests),
+        ({ image }) => planScramChanges(image, body, this.#ports.digests, this.#administrator !== null),
         ({ results }) => answer({ results }),
         (rejection) => answer(rejectedUsers(body, rejection)),
       ),
