@@ -52,12 +52,12 @@ export async function removeVoter(cluster: ClusterClient, nodeId: number): Promi
 
 /** Waits until most of the other voters have fetched again. One that has just died counts as following for some seconds. */
 async function awaitMajority(cluster: ClusterClient, before: Quorum, removedId: number): Promise<void> {
-  const fetchTimes = new Map(before.voters.map((one) => [one.nodeId, one.lastFetchTimestamp]));
+  const sinceMs = Math.max(...before.voters.map((one) => one.lastFetchTimestamp ?? 0)) + LAST_FETCH_MS;
   await cluster.retrying(async () => {
     const quorum = await describeQuorum(cluster);
     dispensableVoter(quorum, removedId);
     const others = quorum.voters.filter(({ nodeId }) => nodeId !== removedId);
-    const heard = others.filter((one) => one.isFollowing && one.lastFetchTimestamp !== fetchTimes.get(one.nodeId));
+    const heard = others.filter((one) => (one.lastFetchTimestamp ?? 0) > sinceMs);
     if (2 * heard.length > others.length) return;
     throw new AdminError('unavailable', `node ${removedId} keeps its vote, because too few other voters answer`);
   }, CHANGE_MS);
@@ -104,4 +104,6 @@ function checkChangeable(voters: Quorum['voters']): void {
 
 const ADD_VOTER = { request: addRaftVoterRequest, response: addRaftVoterResponse };
 const REMOVE_VOTER = { request: removeRaftVoterRequest, response: removeRaftVoterResponse };
+/** The last fetch of a dead voter can still be on its way, or wait at the leader. */
+const LAST_FETCH_MS = 750;
 const CHANGE_MS = 30_000;

@@ -8,7 +8,7 @@ import { MemberState } from '../../src/protocol/schema/millrace/20003_topology_u
 const answering = (askAny: () => Promise<object>) => ({ askAny }) as unknown as ClusterClient;
 
 test('a voter stays if another one has died so recently that it still counts as following', async () => {
-  let [nowMs, deathMs, removals] = [0, 0, 0];
+  let [nowMs, deathMs, removals] = [0, 500, 0];
   const askAny = (_: unknown, body: object): Promise<object> => {
     if ('voterId' in body) removals++;
     const currentVoters = [nowMs, nowMs, Math.min(nowMs, deathMs)].map((lastFetchTimestamp, at) => ({
