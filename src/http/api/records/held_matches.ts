@@ -21,6 +21,18 @@ export function heldMatches(shares: Shares, principal: string, signal: AbortSign
   };
 }
 
+/** Returns a function that counts the batch which a request has last unpacked, until its signal aborts. It throws at a limit. */
+export function heldBatch(shares: Shares, principal: string, signal: AbortSignal): (bytes: number) => void {
+  let giveBack: (() => void) | null = null;
+  signal.addEventListener('abort', () => giveBack?.());
+  return (bytes) => {
+    signal.throwIfAborted();
+    giveBack?.();
+    giveBack = null;
+    giveBack = shares.take(principal, bytes);
+  };
+}
+
 function heapBytesOf({ key, value }: Pick<TopicRecord, 'key' | 'value'>): number {
   return PAIR_BYTES + 2 * ((key?.data.length ?? 0) + (value?.data.length ?? 0));
 }

@@ -4,7 +4,9 @@ import { RecordReader } from '../../../admin/records/record_reader.ts';
 import type { FoundRecords, RecordChoice, TopicRecord } from '../../../admin/shapes/records.ts';
 import { Throttled } from '../responses.ts';
 import type { ApiUser, TimeQuota } from '../route.ts';
+import type { Shares } from '../shares.ts';
 import { HEADERS_MAX, partsOf, PREVIEW, READER_LIMITS, recordOf } from './contents.ts';
+import { heldBatch } from './held_matches.ts';
 import { matcherOf, skimmerOf } from './matcher.ts';
 import type { Pace } from './pace.ts';
 
@@ -36,17 +38,25 @@ export class Sieve {
   readonly #quota: TimeQuota;
   readonly #pace: Pace;
   readonly #signal: AbortSignal;
+  readonly #holdBatch: ReturnType<typeof heldBatch>;
   readonly #matches: ReturnType<typeof matcherOf>;
   readonly #lacksText: ReturnType<typeof skimmerOf>;
   readonly #needsHeaders: boolean;
   /** A record can be read twice, if its window was too large. */
   readonly #skipped = new Set<string>();
 
-  constructor({ cluster, quota }: ApiUser, choice: RecordChoice, pace: Pace, signal: AbortSignal) {
+  constructor(
+    { cluster, quota, principal }: ApiUser,
+    choice: RecordChoice,
+    pace: Pace,
+    signal: AbortSignal,
+    memory: Shares,
+  ) {
     this.cluster = cluster;
     this.#quota = quota;
     this.#pace = pace;
     this.#signal = signal;
+    this.#holdBatch = heldBatch(memory, principal, signal);
     this.#matches = quota.charge(() => matcherOf(choice));
     this.#needsHeaders = choice.query !== '' && (choice.within === 'all' || choice.within === 'headers');
     this.#lacksText = skimmerOf(choice);
@@ -78,6 +88,7 @@ export class Sieve {
         const before = records.batch.end;
         await this.#quota.pause();
         hasMore = await this.#pace.turn(signal, () => this.#quota.charge(() => this.#sift(records, sifted)));
+        this.#holdBatch(records.bytes.length);
         sifted.fetchedBytes = records.batch.end - before;
         this.#pace.charge(TURN_OVERHEAD_MS + sifted.fetchedBytes / FETCHED_BYTES_PER_MS);
         this.tally.scannedBytes += sifted.fetchedBytes;

@@ -28,11 +28,11 @@ export function recordRoutes(host: ApiHost): ApiRoute[] {
   const searches = new Pace(host.clock, searchShare(host));
   // A page is short, and must not wait behind somebody's costly search.
   const pages = new Pace(host.clock, () => SHARES.pages);
+  const matchBytes = new Shares('bytes of records in pages and searches', MATCH_BYTES_MAX);
   const sieveOf = (
     { user, input, signal }: ApiCall<RecordChoice>,
     pace = input.query === '' ? pages : searches,
-  ): Sieve => new Sieve(user, input, pace, signal);
-  const matchBytes = new Shares('bytes of records in pages and searches', MATCH_BYTES_MAX);
+  ): Sieve => new Sieve(user, input, pace, signal, matchBytes);
   const searchOf = (call: ApiCall<RecordChoice>, search: RecordSearch): ReturnType<typeof searchRecords> =>
     searchRecords(sieveOf(call), search, heldMatches(matchBytes, call.user.principal, call.signal));
   return [
