@@ -2,12 +2,13 @@ import { deepEqual } from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ClusterClient } from '../../src/admin/cluster_client.ts';
 import { epochsBefore } from '../../src/admin/offset_epochs.ts';
+import { withEpochs } from '../../src/admin/records/read_ranges.ts';
 import { ErrorCode } from '../../src/protocol/errors.ts';
 
 /** Where each epoch ends in a log that starts at 10. Epochs 2 and 5 have records. */
 const ENDS = [10, 10, 20, 20, 20, 30, 30];
 
-async function epochBefore(offset: number, failingEpoch = -1): Promise<number | undefined> {
+function clusterOf(failingEpoch = -1): ClusterClient {
   const response = (fields: object) => ({
     topics: [{ name: 't', topic: 't', partitions: [{ partition: 0, partitionIndex: 0, ...fields }] }],
   });
@@ -24,11 +25,21 @@ async function epochBefore(offset: number, failingEpoch = -1): Promise<number | 
       return response({ errorCode, endOffset: ENDS[leaderEpoch], offset: 10, timestamp: -1 });
     },
   };
-  return (await epochsBefore(cluster as unknown as ClusterClient, [{ topic: 't', partition: 0, offset }])).get('t-0');
+  return cluster as unknown as ClusterClient;
+}
+
+async function epochBefore(offset: number, failingEpoch = -1): Promise<number | undefined> {
+  return (await epochsBefore(clusterOf(failingEpoch), [{ topic: 't', partition: 0, offset }])).get('t-0');
 }
 
 test('an offset gets the epoch of the record before it, and none if that is not known', async () => {
   const epochs = await Promise.all([10, 11, 20, 21, 30, 31].map((offset) => epochBefore(offset)));
   deepEqual(epochs, [undefined, 2, 2, 5, 5, undefined]);
   deepEqual(await epochBefore(11, 2), undefined);
+});
+
+test('a range that begins at the end gets an epoch, unless it has a committed one', async () => {
+  const range = { topic: 't', partition: 0, offset: 30, endOffset: Infinity };
+  deepEqual(await withEpochs(clusterOf(), [range]), [{ ...range, lastEpoch: 5 }]);
+  deepEqual(await withEpochs(clusterOf(), [{ ...range, lastEpoch: 2 }]), [{ ...range, lastEpoch: 2 }]);
 });

@@ -1,5 +1,6 @@
 import { AdminError } from '../admin_error.ts';
 import type { ClusterClient } from '../cluster_client.ts';
+import { epochsBefore } from '../offset_epochs.ts';
 import { offsetsAt } from '../offsets.ts';
 import { partitionName, partitionsText } from '../partitions.ts';
 import type { TopicPartition } from '../shapes/topics.ts';
@@ -54,6 +55,14 @@ export async function rangesOf(
       `partition ${partitionName(range)} ends at offset ${ends[at]}, so it cannot be read from ${range.offset}`,
     );
   });
+}
+
+/** Gives an epoch to the ranges without one, so that a reader notices a cut of the log even before its first record. */
+export async function withEpochs(cluster: ClusterClient, ranges: ReadRange[]): Promise<ReadRange[]> {
+  const lacking = ranges.filter(({ offset, lastEpoch }) => offset > 0 && lastEpoch === undefined);
+  if (lacking.length === 0) return ranges;
+  const epochs = await epochsBefore(cluster, lacking);
+  return ranges.map((range) => ({ lastEpoch: epochs.get(partitionName(range)) ?? -1, ...range }));
 }
 
 /** Counts records backwards in growing windows, because markers, aborted records and compaction leave gaps in the offsets. */

@@ -4,7 +4,7 @@ import type { ClusterClient } from '../../admin/cluster_client.ts';
 import { chosenPartitions, existingTopics } from '../../admin/partitions.ts';
 import type { ReadRange } from '../../admin/records/fetched_records.ts';
 import { GroupMember, type Assignment, type GroupPosition } from '../../admin/records/group_member.ts';
-import { offsetsOf, rangesOf, type Position } from '../../admin/records/read_ranges.ts';
+import { offsetsOf, rangesOf, withEpochs, type Position } from '../../admin/records/read_ranges.ts';
 import { RecordReader, type ReaderOptions } from '../../admin/records/record_reader.ts';
 import type { TopicPartition } from '../../admin/shapes/topics.ts';
 import { countText } from '../../base/figures.ts';
@@ -155,7 +155,7 @@ async function readAssignment(
   const fresh = ranges.filter((_, at) => committed[at] === null);
   for (const range of fresh) {
     const isAdded = range.partition >= firstCounts.get(range.topic)!;
-    if (isAdded && reading.from === 'end') range.offset = 0;
+    if (isAdded && reading.from === 'end') [range.offset, range.lastEpoch] = [0, -1];
     member.mark(range);
   }
   reading.tell(
@@ -179,7 +179,10 @@ function findRanges(
     const starts = await offsetsOf(cluster, partitions, from, reading);
     const offsets = starts.map((start, at) => committed[at]?.offset ?? start);
     const ranges = await rangesOf(cluster, partitions, offsets, until, reading);
-    return ranges.map((range, at) => ({ ...range, ...committed[at] }));
+    return withEpochs(
+      cluster,
+      ranges.map((range, at) => ({ ...range, ...committed[at] })),
+    );
   }, patienceMs);
 }
 

@@ -1,4 +1,5 @@
 import { AdminError } from '../../../admin/admin_error.ts';
+import { withEpochs } from '../../../admin/records/read_ranges.ts';
 import type { FoundRecords, RecordChoice } from '../../../admin/shapes/records.ts';
 import type { Sieve } from './sieve.ts';
 import { spansOf } from './spans.ts';
@@ -9,7 +10,8 @@ export async function* liveRecords(sieve: Sieve, choice: RecordChoice): AsyncGen
   const { clock } = sieve.cluster.options;
   const { spans, partitionCount } = await spansOf(sieve, choice);
   if (spans.length === 0) throw new AdminError('unavailable', `no leader of these partitions of ${topic} answers`);
-  const ranges = spans.map(({ partition, end }) => ({ topic, partition, offset: end, endOffset: Infinity }));
+  const ends = spans.map(({ partition, end }) => ({ topic, partition, offset: end, endOffset: Infinity }));
+  const ranges = await withEpochs(sieve.cluster, ends);
   yield { records: [], ...sieve.tally };
   const counts = partitions === undefined ? new Map([[topic, partitionCount]]) : undefined;
   let told = { atMs: -Infinity, skippedRecords: 0 };
