@@ -147,6 +147,10 @@ const CANNOT_ISSUE = reject(
   JoinError.NOT_SUPPORTED,
   'Only controllers with millrace.secure and millrace.cluster.secret issue certificates.',
 );
+export const NOT_CONFIRMED = reject(
+  JoinError.BUSY,
+  'This controller may not know the newest members and tokens. Try again.',
+);
 /** Until a leader has stored the new secret and revoked the tokens, they must not lead to the new authority. */
 const SECRET_CHANGES = reject(
   JoinError.BUSY,

@@ -71,6 +71,18 @@ export class MembersLink {
     this.#send(node, PROBE, this.probeRequest, answered, THIS_NODE);
   }
 
+  /** Asks a member in the name of this node. `answered` gets null if it is unknown or does not respond. */
+  askMember<Request extends Fields, Response extends Fields>(
+    nodeId: number,
+    api: PeerApi<Request, Response>,
+    body: Encodable<Message<Request>>,
+    answered: Answered<Response>,
+  ): void {
+    const member = this.#group?.image.nodes.get(nodeId);
+    if (member === undefined) answered(null);
+    else this.#send(member, api, body, answered, THIS_NODE);
+  }
+
   /** The Probe request of a member. It carries the cluster id, which tells a waiting seed that this cluster exists. */
   get probeRequest(): ProbeRequest {
     const { clusterId, incarnationId: instanceId } = this.#directories;

@@ -7,7 +7,7 @@ import type { NodeConfig } from '../../../config/node_config.ts';
 import { ProbeProofs } from '../../../seeds/joiner/probe_proofs.ts';
 import { keyOfSecret, Proofs } from '../../../seeds/joiner/proofs.ts';
 import type { TokenPorts } from '../../../seeds/joiner/token_requests.ts';
-import { issueCertificate } from '../../../seeds/members/certificate_requests.ts';
+import { issueCertificate, NOT_CONFIRMED } from '../../../seeds/members/certificate_requests.ts';
 import { ClusterSecret } from '../../../seeds/members/cluster_secret.ts';
 import type { SelfDescription } from '../../../seeds/members/member_upkeep.ts';
 import { rejectVoter, type Replica } from '../../../seeds/members/strangers.ts';
@@ -29,6 +29,7 @@ import { AskedState } from './asked_state.ts';
 import { AwaitedVersions } from './awaited_versions.ts';
 import { Decommissioning, type AskControl } from './decommissioning.ts';
 import { FirstSeedCalls } from './first_seed_calls.ts';
+import { confirmGrant, type Witnesses } from './grant_confirmation.ts';
 import { MemberAdmissions } from './member_admissions.ts';
 import { MemberChanges, NO_GROUP, NO_TOKEN } from './member_changes.ts';
 import { describeMembers, withListedNodes, withLiveness } from './members_description.ts';
@@ -128,7 +129,7 @@ export class MembershipRequests {
       executorOf(Call.Join, (body, answer) =>
         admissions === null ? answer(NO_JOINING) : admissions.join(body, answer),
       ),
-      this.#issueCertificateExecutor(proofPorts),
+      this.#issueCertificateExecutor(proofPorts, this.#witnesses(link, changes)),
       executorOf(Call.TopologyUpdate, (body, answer) => versions.await(body, answer)),
       this.#describeMembersExecutor(link, rollCall, () => (state?.() ?? null) !== null),
       link.ofController(Call.ListJoinTokens, (_, answer) => answer(changes.listTokens()), { ...NO_GROUP, tokens: [] }),
@@ -188,22 +189,41 @@ export class MembershipRequests {
     for (const work of this.#work) work.close?.();
   }
 
-  #issueCertificateExecutor(proofPorts: TokenPorts): Executor {
+  #witnesses(link: MembersLink, changes: MemberChanges): Witnesses {
+    const { nodeId } = this.#options.config;
+    return {
+      members: (id, answered) =>
+        id === nodeId ? answered(this.#describe()) : link.askMember(id, Call.DescribeMembers, {}, answered),
+      tokens: (id, answered) =>
+        id === nodeId ? answered(changes.listTokens()) : link.askMember(id, Call.ListJoinTokens, {}, answered),
+    };
+  }
+
+  #issueCertificateExecutor(proofPorts: TokenPorts, witnesses: Witnesses): Executor {
     const { ports, group } = this.#options;
     return executorOf(Call.IssueCertificate, (body, answer, _fail, { client }) => {
       const image = group?.isKnown === true && group.member.isLed ? group.image : null;
       const issuer = { ports: proofPorts, authority: ports.authority ?? null, image, wallMs: ports.clock.wallMs() };
+      const grant = {
+        leaderId: group?.leadership.leaderId ?? -1,
+        voterIds: group?.member.files.voters.map(({ id }) => id) ?? [],
+        topologyVersion: image?.version ?? -1,
+        tokenId: body.tokenId,
+      };
       issueCertificate({ ...issuer, secret: this.#secret }, body, (response) => {
-        if (body.tokenId !== '' && response.certificate !== '') {
-          ports.log.info('a join token got the certificate of a node', {
-            audit: 'certificate-issued',
-            token: body.tokenId,
-            address: client?.address ?? null,
-            directory: body.directoryId,
-            hosts: body.hosts.join(),
-          });
-        }
-        answer(response);
+        if (response.certificate === '') return answer(response);
+        confirmGrant(grant, witnesses, (holds) => {
+          if (holds && body.tokenId !== '') {
+            ports.log.info('a join token got the certificate of a node', {
+              audit: 'certificate-issued',
+              token: body.tokenId,
+              address: client?.address ?? null,
+              directory: body.directoryId,
+              hosts: body.hosts.join(),
+            });
+          }
+          answer(holds ? response : NOT_CONFIRMED);
+        });
       });
     });
   }

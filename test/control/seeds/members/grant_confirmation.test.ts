@@ -1,0 +1,27 @@
+import { deepEqual } from 'node:assert/strict';
+import { test } from 'node:test';
+import { confirmGrant, type Witnesses } from '../../../../src/control/seeds/members/grant_confirmation.ts';
+
+/** @param leaders whom each voter names as its leader; null if it does not respond */
+function outcomes(leaders: readonly (number | null)[], tokenId = 'valid', topologyVersion = 7): boolean[] {
+  const witnesses: Witnesses = {
+    members: (id, answered) => answered(leaders[id] === null ? null : { leaderId: leaders[id]!, topologyVersion: 7 }),
+    tokens: (_, answered) => answered({ tokens: [{ tokenId: 'valid' }] }),
+  };
+  const found: boolean[] = [];
+  confirmGrant({ leaderId: 0, voterIds: [0, 1, 2], topologyVersion, tokenId }, witnesses, (holds) => found.push(holds));
+  return found;
+}
+
+test('a grant needs the leader and a majority that names it', () => {
+  deepEqual(outcomes([0, 0, 0]), [true]);
+  deepEqual(outcomes([0, 0, null], ''), [true]);
+  deepEqual(outcomes([0, null, null]), [false]);
+  deepEqual(outcomes([0, 2, 2]), [false]);
+  deepEqual(outcomes([null, 0, 0]), [false]);
+});
+
+test('a grant is void if the leader lacks its token or has other members', () => {
+  deepEqual(outcomes([0, 0, 0], 'revoked'), [false]);
+  deepEqual(outcomes([0, 0, 0], '', 6), [false]);
+});
