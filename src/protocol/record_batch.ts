@@ -137,6 +137,8 @@ export function patchLeaderEpoch(view: DataView, batch: number, leaderEpoch: num
 /**
  * Sets the timestamp type and the largest timestamp, and updates the checksum if either changed. With log-append time,
  * `maxTimestamp` is the timestamp of every record. With create time, pass the largest timestamp of the records.
+ *
+ * Also clears a delete horizon. Only compaction may set one, because tombstones are removed by it.
  */
 export function patchTimestamp(
   view: DataView,
@@ -146,9 +148,10 @@ export function patchTimestamp(
   maxTimestamp: number,
   kernels: Kernels,
 ): void {
-  if (isLogAppendTime(view, batch) === logAppendTime && maxTimestampOf(view, batch) === maxTimestamp) return;
-  const attributes = attributesOf(view, batch) & ~LOG_APPEND_TIME_BIT;
-  view.setInt16(batch + ATTRIBUTES_AT, logAppendTime ? attributes | LOG_APPEND_TIME_BIT : attributes);
+  const before = attributesOf(view, batch);
+  const attributes = (before & ~(LOG_APPEND_TIME_BIT | DELETE_HORIZON_BIT)) | (logAppendTime ? LOG_APPEND_TIME_BIT : 0);
+  if (attributes === before && maxTimestampOf(view, batch) === maxTimestamp) return;
+  view.setInt16(batch + ATTRIBUTES_AT, attributes);
   setInt64At(view, batch + MAX_TIMESTAMP_AT, maxTimestamp);
   patchCrc(view, bytes, batch, kernels);
 }

@@ -9,11 +9,13 @@ import {
   checkStoredBatch,
   computeCrc,
   crcOf,
+  DELETE_HORIZON_BIT,
   batchSizeAt,
   INCOMPLETE,
   isLogAppendTime,
   lastSequenceOf,
   leaderEpochOf,
+  ATTRIBUTES_AT,
   baseOffsetOf,
   MALFORMED,
   maxTimestampOf,
@@ -51,6 +53,15 @@ test('the check reports a wrong verdict, a wrong field, missing records and wron
     [],
   );
   assert.notDeepEqual(checkBatchVector({ ...good, logValidator: { verdict: 'reject', error: 'INVALID_RECORD' } }), []);
+});
+
+test("a producer's delete horizon is cleared", () => {
+  const good = fromHex(vector('none-10').hex);
+  const bytes = Uint8Array.from(good);
+  const view = viewOf(bytes);
+  view.setInt16(ATTRIBUTES_AT, DELETE_HORIZON_BIT);
+  patchTimestamp(view, bytes, 0, false, maxTimestampOf(view, 0), kernels);
+  assert.deepEqual([...bytes], [...good]);
 });
 
 test('a change to any byte from the checksum on is detected', () => {
