@@ -140,11 +140,12 @@ async function openIn(
 /** Returns the transactional ids by `producerKey`. Rejects if a coordinator has not answered, or may have hidden an owner. */
 async function ownersOf(cluster: ClusterClient, open: readonly HangingTransaction[]): Promise<Map<string, string>> {
   if (open.length === 0) return new Map();
-  const before = await coordinators(cluster);
+  const witnesses = [...new Set(open.map(({ leader }) => leader))];
+  const before = await coordinators(cluster, witnesses);
   const { items, missing } = await reportedTransactions(cluster, [
     ...new Set(open.map(({ producerId }) => BigInt(producerId))),
   ]);
-  const isSettled = !before?.includes(null) && String(before) === String(await coordinators(cluster));
+  const isSettled = !before?.includes(null) && String(before) === String(await coordinators(cluster, witnesses));
   const doubt = isSettled
     ? missing.find(({ nodeId }) => before?.includes(nodeId) ?? true)?.why
     : `a partition of ${TRANSACTION_LOG} has no leader that answers, or a new one`;
@@ -191,18 +192,20 @@ function coversEpoch({ state, producerEpoch }: Transaction, epoch: number): bool
  * Returns the leader of each partition of the coordinators' log, or null if the user cannot see that topic. A leader counts
  * only if it says so itself: one that has not heard of its election lists no transactions, and reports no error. The replicas
  * in sync must agree, because one that has not heard of its successor lists old transactions.
+ *
+ * @param witnesses brokers that must agree too, because such a leader may have been alone in sync
  */
-async function coordinators(cluster: ClusterClient): Promise<(number | null)[] | null> {
+async function coordinators(cluster: ClusterClient, witnesses: readonly number[]): Promise<(number | null)[] | null> {
   const partitions = (await cluster.metadata([TRANSACTION_LOG])).topics.flatMap(partitionsOf);
   if (partitions.length === 0) return null;
   const request = { topics: [{ name: TRANSACTION_LOG }], allowAutoTopicCreation: false };
   const { answers } = await cluster.gather(
-    new Set(partitions.flatMap(({ leader, isr }) => (leader === null ? [] : [leader, ...isr]))),
+    new Set(partitions.flatMap(({ leader, isr }) => (leader === null ? [] : [leader, ...isr, ...witnesses]))),
     async (nodeId) => [nodeId, leadersIn(await cluster.ask(nodeId, METADATA, request))] as const,
   );
   const ownViews = new Map<number | null, (number | null)[]>(answers);
   return partitions.map(({ partition, leader, isr }) =>
-    [leader, ...isr].every((nodeId) => ownViews.get(nodeId)?.[partition] === leader) ? leader : null,
+    [leader, ...isr, ...witnesses].every((nodeId) => ownViews.get(nodeId)?.[partition] === leader) ? leader : null,
   );
 }
 

@@ -10,7 +10,7 @@ import type { Message } from '../../src/protocol/schema_language.ts';
  *
  * @param starts where the open transaction of `t-0` starts, at each look
  * @param errorCode the response to a question about a transactional id
- * @param ownView the coordinator in the metadata of `coordinator` itself
+ * @param ownView the coordinator in the metadata of the brokers 1 and 2
  * @param followerView the coordinator in the metadata of its follower, broker 3
  */
 function clusterOf(
@@ -77,6 +77,11 @@ test('nothing is said to hang, or aborted, while a coordinator has not heard of 
   const cutOff = () => clusterOf(1, [5, 5], ErrorCode.NOT_COORDINATOR, { followerView: 3 });
   await rejects(findHanging(cutOff(), { topic: 't' }), /cannot tell/);
   await rejects(abortHanging(cutOff(), { topic: 't', partition: 0, startOffset: 5 }), /cannot tell/);
+});
+
+test('nothing is aborted if a coordinator is alone in sync, and the leader of the records knows another', async () => {
+  const cutOff = clusterOf(3, [5, 5], ErrorCode.NOT_COORDINATOR, { ownView: 2 });
+  await rejects(abortHanging(cutOff, { topic: 't', partition: 0, startOffset: 5 }), /cannot tell/);
 });
 
 test("nothing is aborted in Apache Kafka by a user who cannot see whether the coordinators' log has leaders", async () => {
