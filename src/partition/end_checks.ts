@@ -7,6 +7,7 @@ interface Follower {
   readonly leaderEpoch: number;
   readonly lastFetchedEpoch: number;
   readonly highWatermark: number;
+  readonly isElectable: boolean;
 }
 
 /**
@@ -26,6 +27,8 @@ export class EndChecks {
   #probingEpoch = -1;
   /** Epoch of the last leader that has confirmed the end of this log in a probe. */
   #confirmedEpoch = -1;
+  /** Epoch of the last leader whose log this one is known to continue. */
+  #alignedEpoch = -1;
 
   constructor(follower: Follower, records: FetchedRecords) {
     this.#follower = follower;
@@ -38,16 +41,27 @@ export class EndChecks {
   }
 
   /**
+   * True while an empty log must learn where the leader's begins. It has no epoch to compare. After an unclean election, the
+   * leader can have new records at offsets that were deleted here, and this replica would delete them everywhere once it leads.
+   */
+  get hasUncheckedStart(): boolean {
+    const { log, isElectable, leaderEpoch } = this.#follower;
+    if (isElectable || this.#alignedEpoch === leaderEpoch) return false;
+    return log.logEndOffset > 0 && log.logStartOffset === log.logEndOffset;
+  }
+
+  /** Notes that this log continues that of the leader in `epoch`. */
+  aligned(epoch: number): void {
+    this.#alignedEpoch = epoch;
+  }
+
+  /**
    * Whether the log ends with records that may never have been committed, and that the leader cannot compare with its own
    * because it has deleted those. Nobody would read them. But a transaction whose marker had one of their offsets would
    * stay open here for ever.
    */
   hasUncheckedEnd(leaderLogStart: number): boolean {
-    const { log, highWatermark } = this.#follower;
-    const { logStartOffset, logEndOffset } = log;
-    if (leaderLogStart !== logEndOffset || logStartOffset >= logEndOffset) return false;
-    if (highWatermark >= logEndOffset && this.#divergedEnd !== logEndOffset) return false;
-    return this.#endsInFormerEpoch();
+    return leaderLogStart === this.#follower.log.logEndOffset && this.#mayEndDiffer();
   }
 
   /**
@@ -66,14 +80,13 @@ export class EndChecks {
   /**
    * Begins a probe, and returns true, if the last record may be uncommitted although the leader has not objected. A leader
    * that was copied after a compaction takes the first remaining batch of an epoch for its start. So it believes that the
-   * epoch before has ended later than it did. A replica that is in sync is never behind, and so never probes.
+   * epoch before has ended later than it did. Any topic may have been compacted once. A replica that is in sync is never
+   * behind, and so never probes.
    */
   beginProbe(leaderHighWatermark: number): boolean {
-    const { log, highWatermark, leaderEpoch } = this.#follower;
-    const { logStartOffset, logEndOffset, config } = log;
-    if (!config.gapsAllowed || logEndOffset >= leaderHighWatermark) return false;
-    if (Math.max(highWatermark, logStartOffset) >= logEndOffset) return false;
-    if (this.#confirmedEpoch === leaderEpoch || !this.#endsInFormerEpoch()) return false;
+    const { log, leaderEpoch } = this.#follower;
+    if (log.logEndOffset >= leaderHighWatermark) return false;
+    if (this.#confirmedEpoch === leaderEpoch || !this.#mayEndDiffer()) return false;
     this.#probingEpoch = leaderEpoch;
     return true;
   }
@@ -100,7 +113,10 @@ export class EndChecks {
     if (log.logEndOffset < highWatermark) this.#divergedEnd = log.logEndOffset;
   }
 
-  #endsInFormerEpoch(): boolean {
-    return this.#follower.lastFetchedEpoch < this.#follower.leaderEpoch;
+  /** Whether the last record is from an earlier leader, and the present one may never have had it. */
+  #mayEndDiffer(): boolean {
+    const { log, highWatermark, lastFetchedEpoch, leaderEpoch } = this.#follower;
+    if (log.logStartOffset >= log.logEndOffset || lastFetchedEpoch >= leaderEpoch) return false;
+    return highWatermark < log.logEndOffset || this.#divergedEnd === log.logEndOffset;
   }
 }

@@ -28,7 +28,7 @@ export interface FollowerHost {
    * They are removed only if it gets null.
    */
   prepareRemoval(follower: FollowerPartition, offset: number, done: (failure: LogFailure | null) => void): void;
-  /** The log is about to be replaced by a new copy, because it has missed tombstones or markers. */
+  /** The log is about to be replaced by a new copy, because it may have missed tombstones or markers. */
   outdated(follower: FollowerPartition): void;
   /** The log must be truncated, but stays as it is for this reason. `refused` follows. */
   notTruncated(follower: FollowerPartition, failure: LogFailure): void;
@@ -51,6 +51,8 @@ export class FollowerPartition {
   /** Epoch of the leader that is followed. */
   leaderEpoch: number;
   highWatermark: number;
+  /** True while the metadata counts on this replica to have all committed records: it is in sync, or eligible (KIP-966). */
+  isElectable = true;
   failure: LogFailure | null = null;
   /** True if the follower is in the shard's list of partitions that must commit in this turn. */
   isTouched = false;
@@ -120,6 +122,11 @@ export class FollowerPartition {
     return this.log.logEndOffset - (this.#endChecks.isProbing ? 1 : 0);
   }
 
+  /** True while nothing may be fetched, because `alignStart` must come first. */
+  get hasUncheckedStart(): boolean {
+    return this.#endChecks.hasUncheckedStart;
+  }
+
   /** Epoch of the last record, or -1 if there is none. The leader compares it with its own log. */
   get lastFetchedEpoch(): number {
     return this.log.leaderEpochs.epochOf(this.log.logEndOffset - 1);
@@ -153,8 +160,8 @@ export class FollowerPartition {
     // Without a pause, the same records would be fetched again and again.
     if (records.end === start && end > start) return 'there is no whole batch, or it is from a later leader';
     if (this.#endChecks.isProbing) {
-      if (records.end > start) this.#endProbe(batchLeaderEpoch(memory.view, start));
-      else this.#followLogStart(Math.min(leaderLogStart, this.highWatermark));
+      if (records.end === start) this.#followLogStart(Math.min(leaderLogStart, this.highWatermark));
+      else if (!this.#endChecks.endProbe(batchLeaderEpoch(memory.view, start))) this.#copyAgain(leaderLogStart);
       return null;
     }
     const overlaps = records.end > start && records.baseOffset < this.fetchOffset;
@@ -168,11 +175,11 @@ export class FollowerPartition {
       return null;
     }
     if (this.#endChecks.hasMissedDeletions(memory, start, leaderHighWatermark)) {
-      this.#host.outdated(this);
-      this.restartAt(leaderLogStart);
+      this.#copyAgain(leaderLogStart);
       return null;
     }
     if (this.#endChecks.beginProbe(leaderHighWatermark)) return null;
+    this.#endChecks.aligned(this.leaderEpoch);
     this.#leaderHighWatermark = leaderHighWatermark;
     this.#leaderLogStart = leaderLogStart;
     if (records.end === start) this.#followOffsets();
@@ -188,7 +195,18 @@ export class FollowerPartition {
 
   /** Removes all records and begins again at `offset`, because the leader's log does not reach back to this one. */
   restartAt(offset: number): void {
-    this.#restartAt(offset, () => this.#settle());
+    this.#restartAt(offset, () => {
+      this.#endChecks.aligned(this.#cutEpoch);
+      this.#settle();
+    });
+  }
+
+  /** Lets an empty log begin where the leader's does. It forgets open transactions, whose markers may be gone. */
+  alignStart(leaderLogStart: number): void {
+    const { logEndOffset, producers } = this.log;
+    if (leaderLogStart !== logEndOffset || producers.state.oldestOpen !== null) return this.restartAt(leaderLogStart);
+    this.#endChecks.aligned(this.leaderEpoch);
+    this.#settle();
   }
 
   /** Writes what is staged. Called once per turn of the shard. */
@@ -224,9 +242,10 @@ export class FollowerPartition {
     this.#fail(failure);
   }
 
-  /** Removes what is not known to be committed, unless the leader has confirmed it. */
-  #endProbe(epoch: number): void {
-    if (!this.#endChecks.endProbe(epoch)) this.truncateTo(Math.max(this.highWatermark, this.log.logStartOffset));
+  /** Replaces the whole log. Its end alone could hold tombstones and markers that the rest needs, and the leader lacks. */
+  #copyAgain(leaderLogStart: number): void {
+    this.#host.outdated(this);
+    this.restartAt(leaderLogStart);
   }
 
   #stage(memory: BatchMemory, start: number, end: number): void {

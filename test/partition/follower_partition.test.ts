@@ -19,10 +19,10 @@ function joined(...batches: readonly Uint8Array[]): Uint8Array {
 test('records are stored as the leader has sent them, and counted as committed as far as it says', () => {
   const shard = new FollowerMachine(1);
   const { follower } = shard;
-  const batches = [batchAt(0), batchAt(2), batchAt(7, 3)];
+  const batches = [batchAt(0), batchAt(2), batchAt(7, 9)];
   assert.equal(shard.take(batches, { highWatermark: 4 }), null);
   assert.deepEqual(shard.storedBytes(), joined(...batches));
-  assert.deepEqual([follower.fetchOffset, follower.lastFetchedEpoch, follower.highWatermark], [9, 3, 4]);
+  assert.deepEqual([follower.fetchOffset, follower.lastFetchedEpoch, follower.highWatermark], [9, 9, 4]);
   assert.equal(shard.take([], { highWatermark: 50 }), null);
   assert.deepEqual([follower.highWatermark, follower.isBehind], [9, true]);
   assert.equal(shard.take([], { highWatermark: 2 }), null);
@@ -69,9 +69,9 @@ test('an empty log takes an expired batch in which the log start and the high wa
   assert.equal(shard.follower.fetchOffset, 2);
 });
 
-/** Returns a compacted log with the offsets 0 to 3, whose second batch may be uncommitted, after it has fallen behind. */
+/** Returns a log with the offsets 0 to 3, whose second batch may be uncommitted, after it has fallen behind. */
 function behindWithOpenEnd(): FollowerMachine {
-  const shard = new FollowerMachine(1, false, { gapsAllowed: true });
+  const shard = new FollowerMachine(1);
   shard.take([batchAt(0), batchAt(2)], { highWatermark: 2 });
   shard.take([], { highWatermark: 10 });
   shard.take([], { highWatermark: 10 });
@@ -79,7 +79,7 @@ function behindWithOpenEnd(): FollowerMachine {
   return shard;
 }
 
-test('a compacted log that is behind keeps its end only if a batch of the leader shows that the epoch reached so far', () => {
+test('a log that is behind stays only if a batch of the leader shows that the epoch reached so far', () => {
   const storedAfter = (probed: Uint8Array): Uint8Array => {
     const shard = behindWithOpenEnd();
     shard.take([probed], { highWatermark: 10 });
@@ -88,13 +88,32 @@ test('a compacted log that is behind keeps its end only if a batch of the leader
     return shard.storedBytes();
   };
   assert.deepEqual(storedAfter(batchAt(2)), joined(batchAt(0), batchAt(2), batchAt(8, 2)));
-  assert.deepEqual(storedAfter(batchAt(8, 2)), joined(batchAt(0), batchAt(8, 2)));
+  assert.deepEqual(storedAfter(batchAt(8, 2)), batchAt(8, 2));
 });
 
 test('the next leader hears the true end of a log whose last record was being fetched again', () => {
   const { follower } = behindWithOpenEnd();
   follower.leaderEpoch++;
   assert.equal(follower.fetchOffset, 4);
+});
+
+test('an empty log that may have missed an unclean election begins where each new leader does', () => {
+  const shard = new FollowerMachine(1);
+  const { follower, log } = shard;
+  const producer = { id: 7, epoch: 0, baseSequence: 0, isTransactional: true };
+  shard.take([makeBatch({ baseOffset: 0, timestamps: [1, 2], producer })], { highWatermark: 2, logStartOffset: 2 });
+  shard.machine.world.runFor(1000);
+  follower.leaderEpoch++;
+  assert.equal(follower.hasUncheckedStart, false, 'one that can be elected keeps its offsets');
+  follower.isElectable = false;
+  for (const start of [2, 2, 1]) {
+    assert.equal(follower.hasUncheckedStart, true);
+    follower.alignStart(start);
+    shard.settle();
+    assert.deepEqual([follower.hasUncheckedStart, log.logStartOffset, log.logEndOffset], [false, start, start]);
+    assert.equal(log.producers.firstUnstableOffset, Infinity);
+    follower.leaderEpoch++;
+  }
 });
 
 test('damaged records are refused as a whole', () => {
@@ -127,7 +146,7 @@ test('the recovery point on disk is lowered before the log is truncated', () => 
   assert.deepEqual([log.logEndOffset, lowered[0]!.offset <= 2, follower.isBusy], [6, true, true]);
   shard.settle();
   assert.deepEqual([log.logEndOffset, follower.highWatermark, follower.fetchOffset], [2, 2, 2]);
-  shard.take([batchAt(2, 2, 99)], { highWatermark: 4 });
+  shard.take([batchAt(2, 2, 99)], { highWatermark: 2 });
   assert.deepEqual(shard.storedBytes(), joined(batchAt(0), batchAt(2, 2, 99)));
 });
 

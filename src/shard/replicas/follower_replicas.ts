@@ -54,7 +54,8 @@ export class FollowerReplicas implements FollowerHost {
   /** Follows the leader that the metadata names, if there is one. The replica leads no more. */
   follow(replica: Replica, publication: LeaderPublication): void {
     const { identity, leadership, row } = replica;
-    const { leaderEpoch } = leadership;
+    const { leaderEpoch, isr, eligibleLeaderReplicas = [] } = leadership;
+    const { nodeId } = this.#options.config;
     if (replica.follower === null) {
       replica.follower = new FollowerPartition(
         identity.slot,
@@ -71,6 +72,7 @@ export class FollowerReplicas implements FollowerHost {
       replica.follower.leaderEpoch = leaderEpoch;
       replica.follower.segmentsChanged();
     }
+    replica.follower.isElectable = isr.includes(nodeId) || eligibleLeaderReplicas.includes(nodeId);
     this.#options.fetchers.follow(replica, replica.follower);
   }
 

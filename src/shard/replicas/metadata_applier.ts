@@ -229,10 +229,10 @@ export class MetadataApplier implements MetadataChanges {
    */
   #leadershipOf(assigned: PartitionValues): Leadership {
     const { image, config, incarnationId } = this.#options;
-    const { leader, leaderEpoch, partitionEpoch, replicas, isr, directories } = assigned;
+    const { leader, leaderEpoch, partitionEpoch, replicas, isr, eligibleLeaderReplicas, directories } = assigned;
     const isRegistered = image.cluster.brokers.get(config.nodeId)?.incarnationId === incarnationId;
     const isLeader = leader === config.nodeId && isRegistered;
-    return { isLeader, leader, leaderEpoch, partitionEpoch, replicas, isr, directories };
+    return { isLeader, leader, leaderEpoch, partitionEpoch, replicas, isr, eligibleLeaderReplicas, directories };
   }
 
   #isGone(known: KnownPartition): boolean {

@@ -144,7 +144,7 @@ const MAYBE_COMMITTED =
   'command prints them';
 const OUTDATED =
   'a compacted log is copied again, because it may have missed tombstones or transaction markers; its old records were ' +
-  'set aside, and can be deleted when the replica is in sync';
+  'set aside, and can be deleted when the replica is in sync, unless you need what an unclean election has lost';
 const BLOCKED =
   'replicas do not follow their leaders: they must first set records aside and remove them, but cannot write the files. ' +
   'They keep the records and try again. Make space on the disk, or remove the cause in `why`';

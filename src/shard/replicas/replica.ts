@@ -24,6 +24,8 @@ export interface ReplicaIdentity {
 
 /** What the metadata says about the partition, and whether this node leads it. */
 export interface Leadership extends Assignment {
+  /** Replicas outside the ISR that have all committed records (KIP-966). */
+  readonly eligibleLeaderReplicas?: readonly number[];
   readonly isLeader: boolean;
 }
 

@@ -271,6 +271,7 @@ export class ReplicaFetcher {
     const follower = this.#options.followerOf(followed);
     if (follower === null || follower.isBusy) return;
     if (problem !== null) return this.#retry(followed, follower, problem, nowMs);
+    if (follower.hasUncheckedStart && start <= follower.fetchOffset) return follower.alignStart(start);
     const restart = restartOf(follower.fetchOffset, start, end);
     if (restart.kind === 'truncate') return follower.truncateTo(restart.offset);
     if (restart.kind === 'continue') return this.settled(followed, follower);
@@ -305,7 +306,10 @@ export function findAddress(nodeId: number, { image, config, peers }: ReplicaFet
   return true;
 }
 
-export function positionOf({ leaderEpoch, fetchOffset, lastFetchedEpoch, log }: FollowerPartition): FetchPosition {
+export function positionOf(follower: FollowerPartition): FetchPosition {
+  const { leaderEpoch, lastFetchedEpoch, log } = follower;
+  // No log has this offset. So the leader does not let the follower join the ISR, and is asked for its offsets next.
+  const fetchOffset = follower.hasUncheckedStart ? -1 : follower.fetchOffset;
   return { leaderEpoch, fetchOffset, lastFetchedEpoch, logStartOffset: log.logStartOffset };
 }
 

@@ -46,6 +46,21 @@ test('a follower begins anew if the leader has deleted what it lacks', () => {
   assert.equal(shard.replica.log!.logStartOffset, 50);
 });
 
+test('an empty follower copies what an uncleanly elected leader has written at offsets that were deleted', () => {
+  for (const offsets of [[0], [0, 2], [0, 2, 4]]) {
+    const shard = new FollowingShard();
+    const { leader, machine } = shard;
+    leader.logStartOffset = 4;
+    machine.world.runFor(5000);
+    assert.equal(shard.replica.log!.logStartOffset, 4);
+    leader.logStartOffset = 0;
+    leader.batches = offsets.map((offset) => batchAt(offset, 2));
+    shard.follow(2, false);
+    machine.world.runFor(5000);
+    shard.catchUp();
+  }
+});
+
 test('a follower on a full disk says only once that it begins anew', () => {
   const shard = new FollowingShard();
   const { leader, replica } = shard;
