@@ -28,6 +28,8 @@ export interface FollowerHost {
    * They are removed only if it gets null.
    */
   prepareRemoval(follower: FollowerPartition, offset: number, done: (failure: LogFailure | null) => void): void;
+  /** Whether compaction may have removed records from the log, now or under an earlier policy. Can read a file. */
+  mayBeCompacted(follower: FollowerPartition): boolean;
   /** The log is about to be replaced by a new copy, because it may have missed tombstones or markers. */
   outdated(follower: FollowerPartition): void;
   /** The log must be truncated, but stays as it is for this reason. `refused` follows. */
@@ -188,9 +190,16 @@ export class FollowerPartition {
     return null;
   }
 
-  /** Removes the records from `offset` on, because the leader has others there, or none. */
+  /**
+   * Removes the records from `offset` on, because the leader has others there, or none. Removes all if compaction may have
+   * seen these: the older values that they have replaced count again, and only the leader still has them.
+   */
   truncateTo(offset: number): void {
-    this.#cut(offset, (done) => this.log.truncateTo(offset, done));
+    const { log } = this;
+    const isCleanable =
+      offset > log.logStartOffset && offset < Math.min(this.highWatermark, log.activeSegmentBaseOffset);
+    if (isCleanable && this.#host.mayBeCompacted(this)) this.#restartAt(log.logStartOffset, () => this.#settle());
+    else this.#cut(offset, (done) => log.truncateTo(offset, done));
   }
 
   /** Removes all records and begins again at `offset`, because the leader's log does not reach back to this one. */

@@ -68,6 +68,10 @@ export class FollowerMachine implements FollowerHost {
     done(null);
   }
 
+  mayBeCompacted(): boolean {
+    return this.log.config.gapsAllowed;
+  }
+
   outdated(): void {
     this.events.push('outdated');
   }

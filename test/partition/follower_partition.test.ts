@@ -150,6 +150,18 @@ test('the recovery point on disk is lowered before the log is truncated', () => 
   assert.deepEqual(shard.storedBytes(), joined(batchAt(0), batchAt(2, 2, 99)));
 });
 
+test('a log that loses records which compaction may have seen is copied again', () => {
+  const endAfter = ({ gapsAllowed = true, highWatermark = 6, offset = 2 }): number => {
+    const shard = new FollowerMachine(5, false, { gapsAllowed, segmentBytes: 100 });
+    shard.take([batchAt(0), batchAt(2), batchAt(4)], { highWatermark });
+    shard.settle();
+    shard.follower.truncateTo(offset);
+    shard.settle();
+    return shard.log.logEndOffset;
+  };
+  assert.deepEqual([{}, { gapsAllowed: false }, { highWatermark: 2 }, { offset: 4 }].map(endAfter), [0, 2, 2, 4]);
+});
+
 test('the log stays as it is if the recovery point cannot be lowered', () => {
   const shard = new FollowerMachine(6);
   shard.take([batchAt(0)], { highWatermark: 2 });

@@ -3,6 +3,7 @@ import { nodeCall } from '../../calls/call_header.ts';
 import { Call } from '../../calls/table.ts';
 import { askWith, CONTROL, type ThreadCalls } from '../../calls/thread_calls.ts';
 import type { NodeConfig } from '../../config/node_config.ts';
+import { wasCompacted } from '../../log/checkpoint_file.ts';
 import type { LogFailure } from '../../log/log_failure.ts';
 import { FetchedRecords } from '../../partition/fetched_records.ts';
 import { FollowerPartition, type FollowerHost } from '../../partition/follower_partition.ts';
@@ -133,6 +134,11 @@ export class FollowerReplicas implements FollowerHost {
   prepareRemoval(follower: FollowerPartition, offset: number, done: (failure: LogFailure | null) => void): void {
     // A follower that has lost its replica has resigned, and prepares nothing.
     this.#removals.prepare(this.#replicaOf(follower)!, follower, offset, done);
+  }
+
+  mayBeCompacted({ log }: FollowerPartition): boolean {
+    const { disk, kernels } = this.#options.ports;
+    return log.config.gapsAllowed || wasCompacted(disk, kernels, log.directory) !== false;
   }
 
   outdated(follower: FollowerPartition): void {
