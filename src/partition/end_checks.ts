@@ -61,7 +61,10 @@ export class EndChecks {
    * stay open here for ever.
    */
   hasUncheckedEnd(leaderLogStart: number): boolean {
-    return leaderLogStart === this.#follower.log.logEndOffset && this.#mayEndDiffer();
+    const { log, leaderEpoch } = this.#follower;
+    if (leaderLogStart !== log.logEndOffset || log.logStartOffset >= log.logEndOffset) return false;
+    // A new leader may come from an unclean election, and then even committed records can differ.
+    return this.#mayEndDiffer() || (this.#alignedEpoch !== leaderEpoch && log.producers.state.oldestOpen !== null);
   }
 
   /**

@@ -209,7 +209,7 @@ test('what the leader has deleted is deleted here', () => {
 });
 
 test('records of an earlier leader that may be uncommitted open no transaction if the leader has deleted their offsets', () => {
-  const staysOpen = (epochsBehind: number, highWatermark: number): boolean => {
+  const staysOpen = (epochsBehind: number, highWatermark: number, elections = 0): boolean => {
     const shard = new FollowerMachine(8);
     const leaderEpoch = shard.follower.leaderEpoch - epochsBehind;
     const producer = { id: 7, epoch: 0, baseSequence: 0, isTransactional: true };
@@ -219,6 +219,7 @@ test('records of an earlier leader that may be uncommitted open no transaction i
       shard.follower.truncateTo(1);
       shard.settle();
     }
+    shard.follower.leaderEpoch += elections;
     shard.take([], { highWatermark: 1, logStartOffset: 1 });
     shard.settle();
     shard.take([batchAt(1, shard.follower.leaderEpoch)], { highWatermark: 3, logStartOffset: 1 });
@@ -227,6 +228,7 @@ test('records of an earlier leader that may be uncommitted open no transaction i
   };
   assert.deepEqual([staysOpen(1, 0), staysOpen(1, 1), staysOpen(0, 0)], [false, true, true]);
   assert.ok(!staysOpen(1, 3), 'after an unclean election, the high watermark proves nothing');
+  assert.ok(!staysOpen(1, 1, 1), 'that election need not lead to a truncation');
 });
 
 test('the follower ends when its last write has ended', () => {
