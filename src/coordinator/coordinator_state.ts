@@ -12,6 +12,8 @@ export interface RecordFormat<Record> {
   writeKey(writer: ByteWriter, record: Record): void;
   /** Returns false for a tombstone, and writes nothing then. */
   writeValue(writer: ByteWriter, record: Record): boolean;
+  /** Returns the memory that a write holds until it ends, where that can far exceed the size of its record. */
+  heldBytes?(record: Record): number;
 }
 
 /** The state that is stored in one log partition. It runs on one thread and gets clock and log as arguments. */

@@ -235,7 +235,10 @@ export class RecordWriter<Record> implements RecordSink<Record>, AppendSink {
     batch.recordCount += to - from;
     const state = this.#options.state();
     timeline.changes = batch.changes;
-    for (let index = from; index < to; index++) state.replay(records[index]!, -1);
+    for (let index = from; index < to; index++) {
+      state.replay(records[index]!, -1);
+      batch.bytes += state.format.heldBytes?.(records[index]!) ?? 0;
+    }
     timeline.changes = null;
   }
 
@@ -276,7 +279,7 @@ export class RecordWriter<Record> implements RecordSink<Record>, AppendSink {
     const ref = this.#freeRefs.pop() ?? this.#appended.length;
     this.#appended[ref] = batch;
     // The texts of the records are in memory twice: in the batch, and as strings.
-    batch.bytes = 2 * (batch.memory?.bytes.length ?? 0) + Math.max(batch.recordCount, 1) * RECORD_OBJECT_BYTES;
+    batch.bytes += 2 * (batch.memory?.bytes.length ?? 0) + Math.max(batch.recordCount, 1) * RECORD_OBJECT_BYTES;
     this.#addBacklog(batch.bytes);
     batch.expiresMs = clock.monotonicMs() + commitTimeoutMs;
     if (this.#expiry.atMs === Infinity) this.#expiry.set(batch.expiresMs);

@@ -36,6 +36,8 @@ interface ClassicGroupRecord {
   readonly group: string;
   /** Null removes the group. */
   readonly value: GroupMetadataValue | null;
+  /** The memory of a replaced member, which is kept in case the log rejects this record. It is not stored. */
+  readonly replacedBytes?: number;
 }
 
 /** Is only read. */
@@ -113,6 +115,12 @@ export class GroupRecordFormat implements RecordFormat<GroupRecord> {
     } else if (record.type === 'assigned' && record.value !== null) record.kind.write(writer, record.value);
     else return false;
     return true;
+  }
+
+  /** The budget counts only the newest value of a key, but all that wait for the log stay in memory. */
+  heldBytes(record: GroupRecord): number {
+    if (record.type === 'group') return record.replacedBytes ?? 0;
+    return record.type === 'assigned' && record.value !== null ? record.kind.bytesOf(record.value) : 0;
   }
 
   #readOffsetRecord(key: ByteReader, value: ByteReader | null): OffsetRecord | string {

@@ -4,6 +4,7 @@ import { ErrorCode } from '../../../src/protocol/errors.ts';
 import { FakeLog } from '../fake_log.ts';
 import { GROUP, GroupMachine, subscription, TOPIC } from '../machine.ts';
 import { batchOf, markerOf, offsetRecord, otherGroupRecord } from '../stored_records.ts';
+import { Modern } from './migration/members.ts';
 
 const config = { bytesMax: 100_000 };
 const LONG = 'm'.repeat(4000);
@@ -121,3 +122,22 @@ test('a log that holds more than the heap is left as it is, and its groups are u
     deepEqual([groups.fetched(), groups.stalled], [{ [`${TOPIC}-0`]: 5 }, '']);
   }
 });
+
+for (const type of ['classic', 'consumer']) {
+  test(`the former versions of a member of a ${type} group count while they wait for the log`, () => {
+    const groups = new GroupMachine({ bytesMax: 8_000_000 });
+    if (type === 'consumer') new Modern(groups).poll();
+    // They take 300 KB of memory, and at most 3 KB in a record. The backlog may take 1 MB.
+    const unused = Array.from({ length: 1000 }, () => ({ name: '', metadata: new Uint8Array(0) }));
+    const protocols = [{ name: 'range', metadata: subscription(TOPIC) }, ...unused];
+    const restart = () => groups.join({ groupInstanceId: 'worker', protocols }).answer;
+    const { memberId, generationId } = restart()!;
+    equal(groups.sync({ memberId, generationId }).answer!.errorCode, NONE);
+    groups.holdsAppends = true;
+    const waiting = untilRefused(() => restart() === null);
+    ok(waiting >= 2 && waiting <= 4, `${waiting} wait`);
+    groups.holdsAppends = false;
+    groups.turn();
+    equal(restart()!.errorCode, NONE);
+  });
+}

@@ -260,7 +260,7 @@ export class Joining {
     if (needsRebalance) return rebalances.begin(group, causeOf(request, member, 'a static member came back'));
     const { generation } = group;
     const value = group.stored(({ assignment }) => assignment);
-    records.write([{ type: 'group', group: group.id, value }], (errorCode) => {
+    records.write([{ type: 'group', group: group.id, value, replacedBytes: memberBytes(old) }], (errorCode) => {
       // A rebalance has begun in the meantime. The member takes part in it and gets its response there.
       if (!member.isJoining || group.phase !== 'Stable' || group.generation !== generation) return;
       rebalances.heard(member);
