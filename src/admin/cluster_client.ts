@@ -27,6 +27,8 @@ export interface ClusterOptions extends ClientPorts {
   readonly clusterId?: string;
   /** Is told why `retrying` goes on for longer than the request timeout. */
   readonly onDelay?: (why: string) => void;
+  /** Returns the addresses of brokers that are known to follow the controllers. `anyBroker` tries these first. */
+  readonly currentBrokers?: () => Promise<ReadonlySet<string>> | ReadonlySet<string> | undefined;
 }
 
 /** The body of a request, or a function that makes it for the version that the broker speaks. */
@@ -135,7 +137,9 @@ export class ClusterClient implements Disposable {
   /** Returns the first server that accepts a connection. Its id is negative if it comes from the options. */
   async anyBroker(): Promise<number> {
     const problems: string[] = [];
-    for (const nodeId of Array.from(this.#known)) {
+    const current = await this.options.currentBrokers?.();
+    const rankOf = (nodeId: number): number => (current?.has(addressText(this.#peers.addressOf(nodeId)!)) ? 0 : 1);
+    for (const nodeId of Array.from(this.#known).sort((one, other) => rankOf(one) - rankOf(other))) {
       try {
         // The connection may have ended since its last use.
         this.#versions.delete(nodeId);

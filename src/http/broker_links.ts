@@ -5,7 +5,7 @@ import { createEntropy } from '../platform/entropy.ts';
 import { kerberos } from '../platform/kerberos/kerberos.ts';
 import { createOAuth } from '../platform/oauth/oauth.ts';
 import { openLinks } from '../security/links.ts';
-import type { HttpHost } from './http_part.ts';
+import type { ServerHost } from './http_part.ts';
 import type { ObservedNode } from './observed_node.ts';
 
 /** How the HTTP thread reaches brokers. Its connections are secured like those of replication. */
@@ -13,7 +13,7 @@ export class BrokerLinks {
   readonly links: NodeLinks;
   readonly #node: ObservedNode;
 
-  constructor({ clock, kernels, log }: HttpHost, node: ObservedNode) {
+  constructor({ clock, kernels, log }: ServerHost, node: ObservedNode) {
     const tools = { digests: createDigests(), entropy: createEntropy(), oauth: createOAuth(), kerberos };
     this.links = openLinks({ ...tools, clock, kernels, log }, node.config, null);
     this.#node = node;

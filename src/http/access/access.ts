@@ -1,5 +1,6 @@
 import { hostKind, isLoopback } from '../../config/address.ts';
 import { SECURITY_PROTOCOLS } from '../../protocol/security_protocols.ts';
+import type { Isolation } from '../api/isolation.ts';
 import type { ServerHost } from '../http_part.ts';
 import { loadedImage } from '../observed_node.ts';
 import type { Caller } from '../transport/exchange.ts';
@@ -10,6 +11,7 @@ import type { Refusal } from './refusal.ts';
 export class Access {
   readonly #host: ServerHost;
   #logins: Promise<Logins> | null = null;
+  #isolation: Promise<Isolation> | null = null;
 
   constructor(host: ServerHost) {
     this.#host = host;
@@ -38,7 +40,16 @@ export class Access {
 
   async #logIn(caller: Caller): Promise<Refusal | null> {
     const refusal = await (await this.logins()).admit(caller);
-    return refusal?.status === 401 ? { ...refusal, headers: CHALLENGE } : refusal;
+    return refusal?.status === 401 ? { ...refusal, headers: CHALLENGE } : (refusal ?? this.#ifLeftBehind());
+  }
+
+  /** The user may have been deleted without this node hearing of it. A scrape still gets the metrics without names. */
+  async #ifLeftBehind(): Promise<Refusal | null> {
+    const { node } = this.#host;
+    if (!node?.isOutOfTouch) return null;
+    this.#isolation ??= import('../api/isolation.ts').then(({ Isolation }) => new Isolation({ ...this.#host, node }));
+    const why = await (await this.#isolation).problem();
+    return why === null ? null : { status: 503, why, isAnonymous: true };
   }
 
   /**

@@ -52,7 +52,7 @@ export class Calls {
     this.#clients = clients;
     this.#rareLog = rareLog;
     this.#quotas = new TimeQuotas(host);
-    this.#isolation = new Isolation(host, () => clients.brokers());
+    this.#isolation = new Isolation(host, clients);
     this.#authorizer = buildAuthorizer(host.config.authorizer, host.node.image().acls, { denied() {} }, () => true);
   }
 

@@ -1,12 +1,12 @@
 import { ClusterClient } from '../../admin/cluster_client.ts';
 import { protocolOf, type Link } from '../../client/link.ts';
-import { isEveryAddress } from '../../config/address.ts';
+import { addressText, isEveryAddress } from '../../config/address.ts';
 import { createNetwork } from '../../platform/network/network.ts';
 import type { Timer } from '../../port/clock.ts';
 import type { Network } from '../../port/network.ts';
 import { ANONYMOUS } from '../../security/session.ts';
 import { BrokerLinks } from '../broker_links.ts';
-import type { HttpHost } from '../http_part.ts';
+import type { ServerHost } from '../http_part.ts';
 import type { ObservedNode } from '../observed_node.ts';
 import { notServedHere } from './responses.ts';
 import { Shares } from './shares.ts';
@@ -27,14 +27,16 @@ interface Kept {
 /** The clients with which the API asks the brokers: one for each user and address, since ACLs depend on both. */
 export class ClusterClients {
   readonly shares = new Shares('client addresses', CLIENTS_MAX);
-  readonly #host: HttpHost;
+  readonly #host: ServerHost;
   readonly #node: ObservedNode;
   readonly #links: BrokerLinks;
   readonly #network: Network;
   /** Oldest first. */
   readonly #kept = new Map<string, Kept>();
+  /** The addresses of the brokers that were not fenced at the last call. A fenced one may answer from old metadata. */
+  #current = new Set<string>();
 
-  constructor(host: HttpHost, node: ObservedNode) {
+  constructor(host: ServerHost, node: ObservedNode) {
     this.#host = host;
     this.#node = node;
     this.#links = new BrokerLinks(host, node);
@@ -53,6 +55,9 @@ export class ClusterClients {
 
   /** @param user undefined on a cluster that is not secured */
   borrow(user: Link['actsAs']): { readonly cluster: ClusterClient; readonly giveBack: () => void } {
+    const { brokers } = this.#node.image().cluster;
+    const unfenced = [...this.brokers()].filter(([id]) => brokers.get(id)?.isFenced === false);
+    this.#current = new Set(unfenced.map(([, route]) => addressText(route)));
     const key = user === undefined ? '' : `${user.address} ${user.principal}`;
     const kept = this.#kept.get(key) ?? this.#keep(key, user);
     kept.borrowers++;
@@ -112,6 +117,7 @@ export class ClusterClients {
       servers: routes.map(({ host, port }) => ({ host, port })),
       link,
       clientId,
+      currentBrokers: () => this.#current,
       checksClusterId: true,
       clusterId: this.#node.boot.clusterId,
       requestTimeoutMs: REQUEST_TIMEOUT_MS,

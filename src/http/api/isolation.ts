@@ -1,50 +1,60 @@
 import { AdminError, orFailure } from '../../admin/admin_error.ts';
 import type { Endpoint } from '../../client/peer_request.ts';
 import { DESCRIBE_STALLS } from '../../protocol/schema/millrace/20009_describe_stalls.ts';
+import type { ServerHost } from '../http_part.ts';
+import type { ObservedNode } from '../observed_node.ts';
+import { ClusterClients } from './cluster_clients.ts';
 import { HttpError } from './responses.ts';
-import type { ApiHost } from './route.ts';
 import { within } from './time_limit.ts';
+
+type Host = ServerHost & { readonly node: ObservedNode };
 
 /**
  * Notices that the cluster goes on without this node. The node still knows deleted users and topics then, and would act for
  * them on all brokers. If the whole quorum is down, nobody has newer metadata, and the API goes on.
  */
 export class Isolation {
-  readonly #host: Pick<ApiHost, 'node' | 'cluster' | 'clock'>;
-  readonly #brokers: () => ReadonlyMap<number, Endpoint>;
+  readonly #host: Host;
+  readonly #clients: ClusterClients;
   readonly #asking = new Set<number>();
   /** The end of the newest metadata that another broker has told. */
   #newest = { nodeId: -1, appliedEnd: -1 };
   #askedMs = -Infinity;
   #firstRound: Promise<unknown> = Promise.resolve();
 
-  constructor(host: Pick<ApiHost, 'node' | 'cluster' | 'clock'>, brokers: () => ReadonlyMap<number, Endpoint>) {
+  constructor(host: Host, clients = new ClusterClients(host, host.node)) {
     this.#host = host;
-    this.#brokers = brokers;
+    this.#clients = clients;
   }
 
   /** Rejects while this node is out of touch with the controllers, and another broker has newer metadata. */
   async check(): Promise<void> {
+    const why = await this.problem();
+    if (why !== null) throw new HttpError(503, why);
+  }
+
+  /** Returns the reason with which `check` rejects, or null. */
+  async problem(): Promise<string | null> {
     const { node, clock } = this.#host;
-    if (!node.isOutOfTouch) return;
+    if (!node.isOutOfTouch) return null;
     const ageMs = clock.monotonicMs() - this.#askedMs;
     if (ageMs >= ROUND_MS) {
       this.#askedMs = clock.monotonicMs();
-      const others = [...this.#brokers()].filter(([id]) => id !== node.config.nodeId);
+      const others = [...this.#clients.brokers()].filter(([id]) => id !== node.config.nodeId);
       const round = Promise.allSettled(others.map(([nodeId, endpoint]) => this.#ask(nodeId, endpoint)));
       // A frozen broker must not delay every request.
       if (ageMs >= KNOWN_MS) this.#firstRound = within(WAIT_MS, round, { clock });
     }
     await this.#firstRound;
     const { nodeId, appliedEnd } = this.#newest;
-    if (appliedEnd <= node.metadataEnd) return;
-    throw new HttpError(503, `this node is cut off from the controllers, and its metadata is old; use node ${nodeId}`);
+    if (appliedEnd <= node.metadataEnd) return null;
+    return `this node is cut off from the controllers, and its metadata is old; use node ${nodeId}`;
   }
 
   async #ask(nodeId: number, endpoint: Endpoint): Promise<void> {
     if (this.#asking.has(nodeId)) return;
+    using cluster = this.#clients.ofNode();
     this.#asking.add(nodeId);
-    using cluster = this.#host.cluster.fork();
     cluster.learn(nodeId, endpoint);
     const told = await orFailure(cluster.ask(nodeId, DESCRIBE_STALLS, { ofAllNodes: false }));
     this.#asking.delete(nodeId);

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { AdminError } from '../../admin/admin_error.ts';
 import { ClusterClient, type ClusterOptions } from '../../admin/cluster_client.ts';
+import { Witnesses } from '../../admin/witnesses.ts';
 import { visibleText } from '../../base/visible_text.ts';
 import { clientOptionsOf, type ParsedClientOptions } from './client_arguments.ts';
 import type { ClientSettings } from './client_settings.ts';
@@ -44,8 +45,12 @@ export function withCluster(
       session.output.complain(warningText(`${why}; still trying. 'millrace doctor' looks for the cause.`));
       told.add(why);
     };
-    using cluster = new ClusterClient({ ...clusterOptionsOf(settings), checksClusterId: true, onDelay });
-    await makeContact(cluster);
+    let witnesses: Witnesses | null = null;
+    const currentBrokers = () => witnesses?.currentBrokers();
+    using cluster = new ClusterClient({ ...clusterOptionsOf(settings), checksClusterId: true, onDelay, currentBrokers });
+    const { brokers } = await makeContact(cluster);
+    using forWitnesses = cluster.fork();
+    witnesses = new Witnesses(forWitnesses, brokers);
     return await execute(cluster, session);
   });
 }

@@ -9,6 +9,7 @@ import { readTlsSettings } from '../../config/tls_config.ts';
 import type { TlsSettings } from '../../port/tls.ts';
 import { ApiKey } from '../../protocol/api_keys.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
+import type { MetadataResponse } from '../../protocol/schema/03_metadata.ts';
 import { securityProtocolWith } from '../../protocol/security_protocols.ts';
 import { CLOSED, noResponseOf, REFUSED } from './no_response.ts';
 
@@ -19,7 +20,7 @@ const NEEDS_TLS = `needs TLS: set security.protocol to SSL or SASL_SSL ${WHERE_T
  * Connects once, and throws an `AdminError` with advice unless a broker serves this client. The operations would take a
  * wrong address or a missing login for a passing outage, and try again.
  */
-export async function makeContact(cluster: ClusterClient): Promise<void> {
+export async function makeContact(cluster: ClusterClient): Promise<MetadataResponse> {
   const nodeId = await cluster.anyBroker().catch(async ({ kind, message }: AdminError) => {
     throw new AdminError(kind, await withAdvice(message, cluster.options));
   });
@@ -27,7 +28,7 @@ export async function makeContact(cluster: ClusterClient): Promise<void> {
   if (isController(await cluster.versionsOf(nodeId))) {
     throw new AdminError('invalid', `${server} is the port of a controller; give -b a broker's listener for clients`);
   }
-  await cluster.metadata([]).catch(async (error: AdminError) => {
+  return cluster.metadata([]).catch(async (error: AdminError) => {
     const advice = await missingLogin(cluster, nodeId, error);
     throw advice === null ? error : new AdminError('denied', `${server} needs a login. ${advice}`);
   });

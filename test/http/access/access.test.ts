@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { STANDARD_AUTHORIZER } from '../../../src/config/authorizer_config.ts';
 import { Access } from '../../../src/http/access/access.ts';
 import { FAILURES_OF_ADDRESS } from '../../../src/http/access/guesses.ts';
+import { Isolation } from '../../../src/http/api/isolation.ts';
 import type { ObservedNode } from '../../../src/http/observed_node.ts';
 import type { Caller } from '../../../src/http/transport/exchange.ts';
 import { MetadataImage } from '../../../src/metadata/metadata_image.ts';
@@ -53,6 +54,18 @@ test('without logins, private routes are for programs of this machine that ask f
     equal(await statusOf('', address, headers), 403, JSON.stringify(headers));
     equal(await statusOf('millrace.http.remote.enable=true', address, headers), 200);
   }
+});
+
+test('a node that the cluster has left behind admits nobody', async (t) => {
+  t.mock.method(Isolation.prototype, 'problem', () => Promise.resolve('old'));
+  const config = resolveNode(PLAIN);
+  const node = { config, image: imageWithBroker, isOutOfTouch: false };
+  const access = new Access({ config, clock: new ManualClock(), kernels: simKernels, log: console, node: node as never });
+  const caller = { connection: { address: '::1' }, headers: { authorization: `Basic ${btoa('root:root')}` } } as Caller;
+  equal(await access.toPrivate(caller), null);
+  node.isOutOfTouch = true;
+  equal((await access.toPrivate(caller))?.status, 503);
+  deepEqual(await access.toNames(caller), { status: 503, why: 'old', isAnonymous: true });
 });
 
 test('with logins, names and private routes need one, on loopback too', async (t) => {

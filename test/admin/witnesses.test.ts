@@ -1,0 +1,28 @@
+import { deepEqual } from 'node:assert/strict';
+import { test } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
+import type { ClusterClient } from '../../src/admin/cluster_client.ts';
+import { Witnesses } from '../../src/admin/witnesses.ts';
+
+const brokersOf = (ids: number[]) => ids.map((nodeId) => ({ nodeId, host: 'b', port: nodeId, rack: null }));
+
+test('brokers that others no longer list are avoided, even if they list each other and one is frozen', async () => {
+  const all = [1, 2, 3, 4];
+  let lists: Record<number, number[]> = {};
+  let nowMs = 0;
+  const cluster = {
+    options: { clock: { monotonicMs: () => (nowMs += 60_000) } },
+    learn() {},
+    pause: () => turn(),
+    ask: (id: number) => (lists[id] ? Promise.resolve({ brokers: brokersOf(lists[id]) }) : new Promise(() => {})),
+  };
+  const witnesses = new Witnesses(cluster as unknown as ClusterClient, brokersOf(all));
+  const currentWith = async (told: typeof lists): Promise<string[]> => {
+    lists = told;
+    return [...(await witnesses.currentBrokers())];
+  };
+  deepEqual(await currentWith({ 1: all, 2: all, 3: all, 4: all }), []);
+  deepEqual(await currentWith({ 1: all, 2: all, 3: [3, 4] }), ['b:3']);
+  deepEqual(await currentWith({ 1: all, 2: all, 3: [2, 3] }), ['b:3']);
+  deepEqual(await currentWith({ 1: all, 2: [2], 3: [2, 3] }), ['b:2']);
+});
