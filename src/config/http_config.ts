@@ -135,17 +135,42 @@ function readTls(
   findings: Findings,
 ): Pick<HttpConfig, 'tls' | 'certificateListeners'> {
   const tls = readListenerTls(values, HTTP_LISTENER, 'SSL', 'server', findings);
-  if (tls === null || !tls.inheritsClientAuth) return { tls, certificateListeners: [] };
+  if (tls === null) return { tls, certificateListeners: [] };
+  if (!tls.inheritsClientAuth) {
+    if (asksForCertificate(tls)) namesAlike(tls, others, values, findings);
+    return { tls, certificateListeners: [] };
+  }
   // The common key makes a certificate a login only if it does so for a listener. It never locks out probes, which have none.
   const asking = others.filter((other) => other.tls?.inheritsClientAuth && asksForCertificate(other.tls));
   const hasOwnTrust = [...values.all()].some(({ key }) => OWN_TRUST_KEY.test(key.name));
-  const isLogin = asking.length > 0 && (hasOwnTrust || asking.every((other) => trustsAlike(other.tls, tls)));
+  const isTrusted = asking.length > 0 && (hasOwnTrust || asking.every((other) => trustsAlike(other.tls, tls)));
+  const isLogin = isTrusted && namesAlike(tls, asking, values, findings);
   return {
     tls: { ...tls, clientAuth: isLogin ? 'requested' : 'none' },
     certificateListeners: isLogin && !hasOwnTrust ? asking.map(({ name }) => name) : [],
   };
 }
 
+/** Warns and returns false if HTTP would give a certificate another name than a listener does, and so miss its denials. */
+function namesAlike(
+  http: ListenerTls,
+  listeners: readonly OtherListener[],
+  values: ConfigValues,
+  findings: Findings,
+): boolean {
+  const ownKey = `listener.name.http.${RULES_KEY}`;
+  const other = listeners.find(
+    ({ tls, sasl }) =>
+      sasl === null && asksForCertificate(tls) && tls!.configs.get(RULES_KEY) !== http.configs.get(RULES_KEY),
+  );
+  if (other === undefined || [...values.all()].some(({ key }) => key.name.toLowerCase() === ownKey)) return true;
+  findings.warnings.push(
+    `the listener ${other.name} has its own ${RULES_KEY}; for logins by certificate over HTTP, set ${ownKey}`,
+  );
+  return false;
+}
+
+const RULES_KEY = 'ssl.principal.mapping.rules';
 const OWN_TRUST_KEY = /^listener\.name\.http\.ssl\.truststore\.(?:location|certificates)$/i;
 
 /** Returns why certificates are no login any more, or null. `listeners` have the configs that were set at run time. */

@@ -145,6 +145,10 @@ test('HTTP inherits logins by certificate only while the listener has the same t
   assert.equal(isLogin('', { [key]: '/not/allowed' }), false);
   assert.equal(isLogin('', { 'ssl.client.auth': 'none' }), false);
   assert.equal(isLogin(`${key}=/etc/keys/new`), false);
+  const rules = 'ssl.principal.mapping.rules=RULE:CN=(.*)/$1/';
+  assert.equal(isLogin(rules), true);
+  assert.equal(isLogin(`listener.name.a.${rules}`), false);
+  assert.equal(isLogin(`listener.name.a.${rules}\nlistener.name.http.${rules}`), true);
   assert.equal(isLogin('listener.name.http.ssl.truststore.location=/own', { [key]: '/etc/keys/new' }), true);
 });
 
