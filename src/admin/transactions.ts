@@ -38,6 +38,13 @@ export async function reportedTransactions(
 ): Promise<Omit<Page<Transaction>, 'total'>> {
   const { answers, missing } = await gatherFromBrokers(cluster, async (nodeId) => {
     const listed = await cluster.ask(nodeId, LIST_TRANSACTIONS, { stateFilters: [], producerIdFilters });
+    if (listed.errorCode === ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED) {
+      throw new AdminError(
+        'denied',
+        'an open transaction has a transactional id that you may not describe',
+        listed.errorCode,
+      );
+    }
     const ids = accepted(listed, `the transactions of broker ${nodeId}`).transactionStates.map(
       (one) => one.transactionalId,
     );

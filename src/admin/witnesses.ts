@@ -61,7 +61,10 @@ export class Witnesses {
       this.#silent.delete(broker.nodeId);
       lists.set(broker.nodeId, response.brokers);
     });
-    await Promise.race([Promise.all(questions.filter((_, at) => awaited[at])), orFailure(this.#cluster.pause(WAIT_MS))]);
+    await Promise.race([
+      Promise.all(questions.filter((_, at) => awaited[at])),
+      orFailure(this.#cluster.pause(WAIT_MS)),
+    ]);
     return lists;
   }
 }

@@ -6,7 +6,7 @@ import { listTransactionsRequest, listTransactionsResponse } from '../protocol/s
 import { Operation, Resource } from '../security/authorizer/operations.ts';
 import { replicaState, RowPlacement } from '../shared-memory/partition_table.ts';
 import { askAllShards, awaitsCoordinator } from './coordinator_request.ts';
-import { may } from './denials.ts';
+import { may, mayOnCluster } from './denials.ts';
 import type { ApiHandler, ApiHost } from './host.ts';
 import type { Request } from './request.ts';
 
@@ -16,11 +16,13 @@ import type { Request } from './request.ts';
  * Asks every shard for the transactional ids that it coordinates, and waits for all shards. If one of them rejects the
  * request, nothing is listed.
  *
- * Leaves out the transactional ids that the client may not describe.
+ * Leaves out the transactional ids that the client may not describe. But a client that asks by producer id and may write
+ * markers gets an error, because it would abort the transaction of such an id as one that hangs.
  *
  *     served by  the transactions' coordinators, gathered
  *     bound      64 MiB for the response
  *     errors     COORDINATOR_LOAD_IN_PROGRESS COORDINATOR_NOT_AVAILABLE INVALID_REGULAR_EXPRESSION
+ *                TRANSACTIONAL_ID_AUTHORIZATION_FAILED
  */
 export const listTransactionsHandler: ApiHandler = {
   handle(request: Request, host: ApiHost): void {
@@ -36,15 +38,21 @@ export const listTransactionsHandler: ApiHandler = {
     askAllShards(request, host, Call.ListTransactions, body, (lists) => {
       const codes = lists.map((list) => list?.errorCode ?? ErrorCode.COORDINATOR_NOT_AVAILABLE);
       if (isLoading) codes.push(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
+      const found = lists.flatMap((list) => list?.transactionStates ?? []);
+      const visible = found.filter(({ transactionalId: id }) =>
+        may(request, host, Operation.Describe, Resource.TransactionalId, id),
+      );
+      const hidesOwner = body.producerIdFilters.length > 0 && visible.length < found.length;
+      if (hidesOwner && MARKER_RIGHTS.some((operation) => mayOnCluster(request, host, operation))) {
+        codes.push(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+      }
       const errorCode = codes.find((code) => code !== ErrorCode.NONE) ?? ErrorCode.NONE;
       const complete = errorCode === ErrorCode.NONE ? lists : [];
       codecOf(listTransactionsResponse).encode(host.beginResponse(request), apiVersion, {
         errorCode,
         // All shards know the same states.
         unknownStateFilters: complete[0]?.unknownStateFilters ?? [],
-        transactionStates: complete
-          .flatMap((list) => list!.transactionStates)
-          .filter(({ transactionalId: id }) => may(request, host, Operation.Describe, Resource.TransactionalId, id)),
+        transactionStates: errorCode === ErrorCode.NONE ? visible : [],
       });
     });
   },
@@ -61,6 +69,7 @@ function lacksCoordinator({ image, columns, table, node }: ApiHost): boolean {
   return image.topicByName(TRANSACTIONS_TOPIC)?.slots.some((slot) => slot >= 0 && !isLed(slot)) === true;
 }
 
+const MARKER_RIGHTS = [Operation.Alter, Operation.ClusterAction];
 const UNAVAILABLE = {
   errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE,
   unknownStateFilters: [],

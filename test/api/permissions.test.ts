@@ -280,6 +280,15 @@ test('lists leave out what the client may not describe, and log no denial', () =
   deepEqual(node.denialsOf(client), []);
 });
 
+test('a client that may write markers is not told that a producer with a hidden id has none', () => {
+  const begun = admin.ask('InitProducerId', { transactionalId: 'hidden', transactionTimeoutMs: 1000 });
+  const body = { stateFilters: [], producerIdFilters: valuesOf(begun, 'producerId'), transactionalIdPattern: null };
+  const rejectionsWith = (...grants: Grant[]) => rejectionsOf(node.client(...grants).ask('ListTransactions', body));
+  deepEqual(rejectionsWith('Alter Cluster'), [TRANSACTION]);
+  deepEqual(rejectionsWith('Alter Cluster', 'Describe TransactionalId hidden'), []);
+  deepEqual(rejectionsWith('Describe Cluster'), []);
+});
+
 test('each group of a request is authorized alone', () => {
   const client = node.client('All Group mine');
   deepEqual(errorsOf(client.ask('DescribeGroups', { groups: ['theirs', 'mine'] })), [GROUP, 'NONE']);

@@ -47,7 +47,12 @@ export function withCluster(
     };
     let witnesses: Witnesses | null = null;
     const currentBrokers = () => witnesses?.currentBrokers();
-    using cluster = new ClusterClient({ ...clusterOptionsOf(settings), checksClusterId: true, onDelay, currentBrokers });
+    using cluster = new ClusterClient({
+      ...clusterOptionsOf(settings),
+      checksClusterId: true,
+      onDelay,
+      currentBrokers,
+    });
     const { brokers } = await makeContact(cluster);
     using forWitnesses = cluster.fork();
     witnesses = new Witnesses(forWitnesses, brokers);

@@ -60,7 +60,13 @@ test('a node that the cluster has left behind admits nobody', async (t) => {
   t.mock.method(Isolation.prototype, 'problem', () => Promise.resolve('old'));
   const config = resolveNode(PLAIN);
   const node = { config, image: imageWithBroker, isOutOfTouch: false };
-  const access = new Access({ config, clock: new ManualClock(), kernels: simKernels, log: console, node: node as never });
+  const access = new Access({
+    config,
+    clock: new ManualClock(),
+    kernels: simKernels,
+    log: console,
+    node: node as never,
+  });
   const caller = { connection: { address: '::1' }, headers: { authorization: `Basic ${btoa('root:root')}` } } as Caller;
   equal(await access.toPrivate(caller), null);
   node.isOutOfTouch = true;

@@ -8,7 +8,11 @@ test('a node without controllers refuses only while it lacks metadata that anoth
   const clock = new ManualClock();
   const node = { isOutOfTouch: false, metadataEnd: 10, config: { nodeId: 1 } };
   const ends = [10, 11, 0];
-  const ofNode = () => ({ learn() {}, ask: () => Promise.resolve({ appliedEnd: ends.shift() }), [Symbol.dispose]() {} });
+  const ofNode = () => ({
+    learn() {},
+    ask: () => Promise.resolve({ appliedEnd: ends.shift() }),
+    [Symbol.dispose]() {},
+  });
   const brokers = new Map([1, 2].map((id) => [id, { host: 'localhost', port: id }]));
   const isolation = new Isolation({ node, clock } as unknown as ApiHost, { ofNode, brokers: () => brokers } as never);
   await isolation.check();
