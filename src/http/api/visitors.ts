@@ -1,4 +1,4 @@
-import { isIP } from 'node:net';
+import { isIP, SocketAddress } from 'node:net';
 
 import { parseAddress } from '../../config/address.ts';
 import type { NodeConfig } from '../../config/node_config.ts';
@@ -48,7 +48,9 @@ function visitorOf({ connection: { address }, headers }: Caller, { http }: NodeC
   // Azure's Application Gateway and IIS add the port.
   const client = parseAddress(last('x-forwarded-for'))?.host ?? last('x-forwarded-for');
   if (isIP(client) !== 0) {
-    return { address: withoutMapping(client), hasTls: last('x-forwarded-proto') === 'https' };
+    // `::ffff:a00:1` is 10.0.0.1 too, and must not escape its denials.
+    const usual = new SocketAddress({ address: client, family: isIP(client) === 4 ? 'ipv4' : 'ipv6' }).address;
+    return { address: withoutMapping(usual), hasTls: last('x-forwarded-proto') === 'https' };
   }
   throw new HttpError(400, `${address} is in ${PROXIES}, so it must name its client's IP address in X-Forwarded-For`);
 }
