@@ -27,7 +27,7 @@ export class Witnesses {
     this.#brokers = brokers;
   }
 
-  /** Returns the addresses of the brokers that all others list. It is empty until a broker has dropped out. */
+  /** Returns the addresses of the brokers that answer, and that all others list. It is empty for a single broker. */
   async currentBrokers(): Promise<ReadonlySet<string>> {
     const nowMs = this.#cluster.options.clock.monotonicMs();
     if (nowMs >= this.#dueMs && (this.#brokers.length > 1 || this.#current.size > 0)) {
@@ -45,8 +45,7 @@ export class Witnesses {
     );
     const current = listed.filter(({ nodeId }) => lists.has(nodeId));
     if (current.length === 0) return;
-    const hasDropouts = listed.length < this.#brokers.length || this.#current.size > 0;
-    if (hasDropouts) this.#current = new Set(current.map(addressText));
+    this.#current = new Set(current.map(addressText));
     this.#brokers = lists.get(current[0]!.nodeId)!;
   }
 

@@ -21,7 +21,7 @@ test('brokers that others no longer list are avoided, even if they list each oth
     lists = told;
     return [...(await witnesses.currentBrokers())];
   };
-  deepEqual(await currentWith({ 1: all, 2: all, 3: all, 4: all }), []);
+  deepEqual(await currentWith({ 1: all, 2: all, 3: all, 4: all }), ['b:1', 'b:2', 'b:3', 'b:4']);
   deepEqual(await currentWith({ 1: all, 2: all, 3: [3, 4] }), ['b:3']);
   deepEqual(await currentWith({ 1: all, 2: all, 3: [2, 3] }), ['b:3']);
   deepEqual(await currentWith({ 1: all, 2: [2], 3: [2, 3] }), ['b:2']);
