@@ -57,8 +57,12 @@ function privateKeyOf(key: string, password: string | null): KeyObject {
   }
 }
 
-/** OpenSSL skips a block whose first line is commented out, so people remove an authority that way. */
-const COMMENTED_BEGIN = /^[ \t]*[#;/][#;/ \t]*-----BEGIN /gm;
+/**
+ * OpenSSL skips a block whose first line is commented out, so people remove an authority that way. A remark before a block
+ * that goes on in the same line does not count: that is a value which has lost its line breaks. Base64 of DER begins with M.
+ */
+const COMMENTED_BEGIN =
+  /^[^\w\r\n#;/!-]*[#;/!](?:[#;/! \t]*-----BEGIN |(?!.*-----END ).*-----BEGIN (?![A-Z0-9 ]*-----[ \t]*(?:M|Proc-Type)))/gm;
 const REJECTED_PURPOSES = 0xa0;
 /** serverAuth, clientAuth and anyExtendedKeyUsage */
 const TLS_PURPOSES: ReadonlySet<string> = new Set(['1.3.6.1.5.5.7.3.1', '1.3.6.1.5.5.7.3.2', '2.5.29.37.0']);

@@ -128,6 +128,8 @@ test('a certificate that is commented out, or marked as not for TLS, is not trus
   const root = fixture('root.pem').toString();
   const countWith = (text: string) => readTrusted({ pemCertificates: fixture('middle.pem').toString() + text }).length;
   assert.deepEqual([`# A name\n${root}`, `#${root}`, root.replace(/^/gm, '# ')].map(countWith), [2, 1, 1]);
+  assert.deepEqual([`# removed: ${root}`, `\xEF\xBB\xBF#${root}`, `!${root}`].map(countWith), [1, 1, 1]);
+  assert.equal(countWith(`# A name\n${root}`.replaceAll('\n', ' ')), 2);
   const marked = (tag: string, purpose: string): string => {
     const purposes = Buffer.from(`300c${tag}0a06082b060105050703${purpose}`, 'hex');
     const body = Buffer.concat([new X509Certificate(root).raw, purposes]).toString('base64');
