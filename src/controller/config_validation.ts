@@ -64,6 +64,8 @@ export class ConfigValidation {
   rejectionOfBrokerName(name: string): ConfigRejection | null {
     const { nodeId, isRegistered } = this.#options;
     if (!/^[+-]?\d{1,10}$/.test(name)) return invalidRequest(`Node id must be an integer, but it is: ${name}`);
+    // Configs are stored under the name as it is written, and a broker looks only for its plain number.
+    if (String(Number(name)) !== name) return invalidRequest(`Write the node id ${name} as ${Number(name)}`);
     if (Number(name) === nodeId || isRegistered(Number(name))) return null;
     return invalidRequest(`Unexpected broker id ${name}: no such broker is registered`);
   }

@@ -209,6 +209,9 @@ suite('configs of brokers', () => {
     assert.deepEqual(cluster.change(broker, '3', set('log.retention.ms', '1')), DONE);
     assert.match(cluster.change(broker, '2', set('log.retention.ms', '1'))[1], /Unexpected broker id 2/);
     assert.match(cluster.change(broker, 'one', set('log.retention.ms', '1'))[1], /must be an integer/);
+    for (const name of ['01', '+1']) {
+      assert.match(cluster.change(broker, name, set('log.retention.ms', '1'))[1], /Write the node id .1 as 1/);
+    }
     assert.equal(cluster.change(broker, '', set('num.partitions', '1'))[0], ErrorCode.INVALID_REQUEST);
     assert.deepEqual(cluster.change(broker, '', set('log.retention.ms', '1')), DONE);
   });
