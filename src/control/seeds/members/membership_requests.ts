@@ -204,9 +204,11 @@ export class MembershipRequests {
     return executorOf(Call.IssueCertificate, (body, answer, _fail, { client }) => {
       const image = group?.isKnown === true && group.member.isLed ? group.image : null;
       const issuer = { ports: proofPorts, authority: ports.authority ?? null, image, wallMs: ports.clock.wallMs() };
+      const voters = group?.member.files.voters ?? [];
       const grant = {
         leaderId: group?.leadership.leaderId ?? -1,
-        voterIds: group?.member.files.voters.map(({ id }) => id) ?? [],
+        voterIds: voters.map(({ id }) => id),
+        isForVoter: voters.some(({ directoryId }) => directoryId === body.directoryId),
         topologyVersion: image?.version ?? -1,
         tokenId: body.tokenId,
       };

@@ -3,13 +3,20 @@ import { test } from 'node:test';
 import { confirmGrant, type Witnesses } from '../../../../src/control/seeds/members/grant_confirmation.ts';
 
 /** @param leaders whom each voter names as its leader; null if it does not respond */
-function outcomes(leaders: readonly (number | null)[], tokenId = 'valid', topologyVersion = 7): boolean[] {
+function outcomes(
+  leaders: readonly (number | null)[],
+  tokenId = 'valid',
+  topologyVersion = 7,
+  isForVoter = false,
+): boolean[] {
   const witnesses: Witnesses = {
     members: (id, answered) => answered(leaders[id] === null ? null : { leaderId: leaders[id]!, topologyVersion: 7 }),
     tokens: (_, answered) => answered({ tokens: [{ tokenId: 'valid' }] }),
   };
   const found: boolean[] = [];
-  confirmGrant({ leaderId: 0, voterIds: [0, 1, 2], topologyVersion, tokenId }, witnesses, (holds) => found.push(holds));
+  confirmGrant({ leaderId: 0, voterIds: [0, 1, 2], topologyVersion, tokenId, isForVoter }, witnesses, (holds) =>
+    found.push(holds),
+  );
   return found;
 }
 
@@ -24,4 +31,10 @@ test('a grant needs the leader and a majority that names it', () => {
 test('a grant is void if the leader lacks its token or has other members', () => {
   deepEqual(outcomes([0, 0, 0], 'revoked'), [false]);
   deepEqual(outcomes([0, 0, 0], '', 6), [false]);
+});
+
+test('only a voter renews while the other voters cannot be asked', () => {
+  deepEqual(outcomes([0, null, null], '', 7, true), [true]);
+  deepEqual(outcomes([0, null, null], '', 7, false), [false]);
+  deepEqual(outcomes([0, null, null], 'valid', 7, true), [false]);
 });
