@@ -1,10 +1,27 @@
-import { deepEqual } from 'node:assert/strict';
+import { deepEqual, equal } from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import type { ClusterClient } from '../../src/admin/cluster_client.ts';
+import { ClusterClient } from '../../src/admin/cluster_client.ts';
 import { Witnesses } from '../../src/admin/witnesses.ts';
+import { commandPorts } from '../../src/tools/common/command_ports.ts';
 
 const brokersOf = (ids: number[]) => ids.map((nodeId) => ({ nodeId, host: 'b', port: nodeId, rack: null }));
+
+test('a client prefers a current broker to its first server', async (t) => {
+  const current = new Set<string>();
+  const options = { servers: brokersOf([1]), link: { tls: null, login: null }, clientId: 'test', requestTimeoutMs: 1 };
+  using cluster = new ClusterClient({
+    ...commandPorts(),
+    ...options,
+    explain: () => '',
+    currentBrokers: () => current,
+  });
+  t.mock.method(cluster, 'versionsOf', () => Promise.resolve({}));
+  cluster.learn(2, { host: 'b', port: 2 });
+  equal(cluster.nameOf(await cluster.anyBroker()), 'b:1');
+  current.add('b:2');
+  equal(await cluster.anyBroker(), 2);
+});
 
 test('brokers that others no longer list are avoided, even if they list each other and one is frozen', async () => {
   const all = [1, 2, 3, 4];

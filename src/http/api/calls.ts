@@ -117,6 +117,7 @@ export class Calls {
       await this.#isolation.check();
       // This brings the ACLs up to date.
       this.#host.node.image();
+      this.#clients.refresh();
       if (!login.holds()) throw new HttpError(401, 'the login has ended; log in again');
     };
     const tick = async (): Promise<void> => {

@@ -33,7 +33,7 @@ export class ClusterClients {
   readonly #network: Network;
   /** Oldest first. */
   readonly #kept = new Map<string, Kept>();
-  /** The addresses of the brokers that were not fenced at the last call. A fenced one may answer from old metadata. */
+  /** The addresses of the brokers that are not fenced. A fenced one may answer from old metadata. */
   #current = new Set<string>();
 
   constructor(host: ServerHost, node: ObservedNode) {
@@ -53,11 +53,15 @@ export class ClusterClients {
     return this.#links.routes();
   }
 
-  /** @param user undefined on a cluster that is not secured */
-  borrow(user: Link['actsAs']): { readonly cluster: ClusterClient; readonly giveBack: () => void } {
+  /** Notes which brokers are fenced. It reads the metadata, so check the disk first. */
+  refresh(): void {
     const { brokers } = this.#node.image().cluster;
     const unfenced = [...this.brokers()].filter(([id]) => brokers.get(id)?.isFenced === false);
     this.#current = new Set(unfenced.map(([, route]) => addressText(route)));
+  }
+
+  /** @param user undefined on a cluster that is not secured */
+  borrow(user: Link['actsAs']): { readonly cluster: ClusterClient; readonly giveBack: () => void } {
     const key = user === undefined ? '' : `${user.address} ${user.principal}`;
     const kept = this.#kept.get(key) ?? this.#keep(key, user);
     kept.borrowers++;
