@@ -79,7 +79,10 @@ export async function hangingAt(cluster: ClusterClient, start: TransactionStart)
       `the transaction does not hang: its coordinator knows it as ${id}, so abort it by that id`,
     );
   }
-  return stillOpen();
+  const now = await stillOpen();
+  if (now.producerEpoch === found.producerEpoch && now.lastWriteMs === found.lastWriteMs) return now;
+  // The marker would also abort the new transaction, which the coordinator may then commit.
+  throw new AdminError('conflict', 'the producer of the transaction has written again; stop it first');
 }
 
 /** Writes an abort marker into one partition, if the transaction hangs there. */

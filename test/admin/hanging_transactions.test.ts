@@ -17,7 +17,7 @@ function clusterOf(
   coordinator: number,
   starts = [5, 5],
   errorCode: number = ErrorCode.NOT_COORDINATOR,
-  { ownView = coordinator, known = [] as object[], followerView = coordinator } = {},
+  { ownView = coordinator, known = [] as object[], followerView = coordinator, writes = [0, 0] } = {},
 ): ClusterClient {
   const responses: Record<string, (nodeId: number) => object> = {
     DescribeClusterRequest: () => ({
@@ -32,7 +32,7 @@ function clusterOf(
     }),
     DescribeProducersRequest: () => {
       const activeProducers = [
-        { producerId: 7n, producerEpoch: 3, lastTimestamp: 0, currentTxnStartOffset: starts.shift() },
+        { producerId: 7n, producerEpoch: 3, lastTimestamp: writes.shift(), currentTxnStartOffset: starts.shift() },
       ];
       return { topics: [{ name: 't', partitions: [{ partitionIndex: 0, errorCode: 0, activeProducers }] }] };
     },
@@ -111,6 +111,11 @@ test('a transaction hangs if its coordinator is in another one of the same produ
     const { total } = await findHanging(clusterOf(1, [5, 5], ErrorCode.NONE, { known }), { topic: 't' });
     equal(total, hanging, `${transactionState} in epoch ${producerEpoch}`);
   }
+});
+
+test('nothing is aborted if the producer writes again during the check', async () => {
+  const writing = clusterOf(1, [5, 5], ErrorCode.NOT_COORDINATOR, { writes: [0, 1] });
+  await rejects(abortHanging(writing, { topic: 't', partition: 0, startOffset: 5 }), /written again/);
 });
 
 test('an outdated report of an id does not hide its open transaction', async () => {
