@@ -167,6 +167,7 @@ export class StreamsGroups {
       this.#updateMetadata(beat, groupEpoch + 1) ??
       this.members.advance(group, memberId, reported, request.memberEpoch === MemberEpoch.joining);
     if (failure !== null) return failure;
+    if (group.metadata.epoch !== groupEpoch) this.#warnOfUnequalInputs(beat);
     this.#noteShutdown(group, request, client);
     if (request.memberEpoch === MemberEpoch.joining) this.#askedForReport.delete(before);
     if (reported === null && this.#asksForReport(group, memberId, before)) return REPORT_NEEDED;
@@ -258,6 +259,16 @@ export class StreamsGroups {
     const reason = hasSameTopics ? 'a setting of the group changed' : 'a topic of the topology changed';
     this.members.noteCause(group, { reason, member: '', clientHost: '' });
     return null;
+  }
+
+  /** Kafka Streams 4.3 and 4.4 give a task its partition of every input, and wait for ever for one that does not exist. */
+  #warnOfUnequalInputs({ group, client, layout }: Beat): void {
+    for (const { inputs, taskCount } of layout.subtopologies.values()) {
+      const smallest = inputs.at(-1);
+      if (smallest === undefined || smallest.partitionCount === taskCount) continue;
+      const partitions = `${inputs[0]!.name} has ${taskCount}, ${smallest.name} has ${smallest.partitionCount}`;
+      return this.#options.rejections.rejected(group.id, client, UNEQUAL_INPUTS, { partitions });
+    }
   }
 
   #noteShutdown(
@@ -364,4 +375,6 @@ const WAITS_FOR_TARGET = status(
 );
 const SHUTDOWN =
   'a member has asked its streams application to stop: look for the error in its log, stop all instances, and start none until the group is empty';
+const UNEQUAL_INPUTS =
+  'some tasks of a streams group may process nothing, because their topics differ in partitions: set max.task.idle.ms=-1 or group.protocol=classic in the application';
 const TAGS_STATUS_FROM = 1;

@@ -201,6 +201,20 @@ describe('the topics of a streams group', () => {
     assert.equal(warningsOf(app).length, 1);
   });
 
+  test('the log warns when the inputs of a subtopology differ in partitions', () => {
+    const app = new Application();
+    app.topology = topologyOf({ sourceTopics: ['small', 'large'] });
+    for (const name of ['small', 'large']) app.machine.addTopic(name, 2);
+    const a = app.join('a');
+    assert.equal(warningsOf(app).length, 0);
+    app.machine.addTopic('large', 4);
+    app.settle(a);
+    assert.deepEqual(
+      [a.active, warningsOf(app).map(({ fields }) => fields['partitions'])],
+      [ALL, ['large has 4, small has 2']],
+    );
+  });
+
   test('the status and the log say why a topic cannot be created', () => {
     const app = new Application();
     app.machine.deleteTopics('changelog');
