@@ -192,12 +192,13 @@ export class FollowerPartition {
 
   /**
    * Removes the records from `offset` on, because the leader has others there, or none. Removes all if compaction may have
-   * seen these: the older values that they have replaced count again, and only the leader still has them.
+   * seen these: the older values that they have replaced count again, and only the leader still has them. Compaction
+   * also acts on the markers of the active segment.
    */
   truncateTo(offset: number): void {
     const { log } = this;
     const isCleanable =
-      offset > log.logStartOffset && offset < Math.min(this.highWatermark, log.activeSegmentBaseOffset);
+      offset < this.highWatermark && log.logStartOffset < Math.min(offset, log.activeSegmentBaseOffset);
     if (isCleanable && this.#host.mayBeCompacted(this)) this.#restartAt(log.logStartOffset, () => this.#settle());
     else this.#cut(offset, (done) => log.truncateTo(offset, done));
   }

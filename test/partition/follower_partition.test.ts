@@ -151,15 +151,19 @@ test('the recovery point on disk is lowered before the log is truncated', () => 
 });
 
 test('a log that loses records which compaction may have seen is copied again', () => {
-  const endAfter = ({ gapsAllowed = true, highWatermark = 6, offset = 2 }): number => {
-    const shard = new FollowerMachine(5, false, { gapsAllowed, segmentBytes: 100 });
+  const endAfter = ({ gapsAllowed = true, highWatermark = 6, offset = 2, segmentBytes = 100 }): number => {
+    const shard = new FollowerMachine(5, false, { gapsAllowed, segmentBytes });
     shard.take([batchAt(0), batchAt(2), batchAt(4)], { highWatermark });
     shard.settle();
     shard.follower.truncateTo(offset);
     shard.settle();
     return shard.log.logEndOffset;
   };
-  assert.deepEqual([{}, { gapsAllowed: false }, { highWatermark: 2 }, { offset: 4 }].map(endAfter), [0, 2, 2, 4]);
+  assert.deepEqual(
+    [{}, { gapsAllowed: false }, { highWatermark: 2 }, { segmentBytes: 1000 }].map(endAfter),
+    [0, 2, 2, 2],
+  );
+  assert.equal(endAfter({ offset: 4 }), 0, 'the active segment can have the marker of a compacted transaction');
 });
 
 test('the log stays as it is if the recovery point cannot be lowered', () => {

@@ -101,18 +101,21 @@ export class Checkpoints {
   #tickWatermarks(nowMs: number): void {
     if (nowMs < this.#nextWatermarksMs || this.#isClosed) return;
     this.#nextWatermarksMs = nowMs + this.#config.replication.highWatermarkCheckpointIntervalMs;
-    const row = this.#row;
     const changed = new Set<number>();
-    for (const [slot, { isReplicated }] of this.#hosted) {
-      if (!isReplicated || !this.#table.snapshot(slot, row) || NOT_LISTED.has(row.state)) continue;
-      const written = this.#writtenWatermarks.get(row.logDirectory)?.get(slot) ?? 0;
-      if (row.highWatermark !== written) changed.add(row.logDirectory);
-    }
+    for (const slot of this.#hosted.keys()) if (this.#hasNewWatermark(slot)) changed.add(this.#row.logDirectory);
     for (const index of changed) {
       if (this.#running.has(index) || this.#logDirectories.isFailed(index)) continue;
       this.#running.add(index);
       this.#writeWatermarks(index, this.#collect(index), (failure) => this.#endRound(index, [], failure));
     }
+  }
+
+  /** Whether a partition with several replicas has another high watermark than its checkpoint. Fills `#row` if so. */
+  #hasNewWatermark(slot: number): boolean {
+    const row = this.#row;
+    if (this.#hosted.get(slot)?.isReplicated !== true) return false;
+    if (!this.#table.snapshot(slot, row) || NOT_LISTED.has(row.state)) return false;
+    return row.highWatermark !== (this.#writtenWatermarks.get(row.logDirectory)?.get(slot) ?? 0);
   }
 
   /**
@@ -128,7 +131,8 @@ export class Checkpoints {
 
   /**
    * Makes sure that the log in `partitionDirectory` may be compacted up to `endOffset`. Before its first gap exists, the
-   * checkpoints must say that it is a compacted log, and that this part is on stable storage. If they do not, writes
+   * checkpoints must say that it is a compacted log, and that this part is on stable storage. They must have its high
+   * watermark too, which tells a follower after a crash what compaction may have seen. If they do not, writes
    * them. Calls `done`, at once or later.
    */
   allowCompaction(
@@ -145,7 +149,7 @@ export class Checkpoints {
     // the log goes on.
     const isCovered =
       written() > endOffset || (written() === endOffset && this.#recoveryPoints.get(slot) === endOffset);
-    if (isCovered && isListed()) return done(true);
+    if (isCovered && isListed() && !this.#hasNewWatermark(slot)) return done(true);
     // The topic may have been deleted meanwhile, or its policy changed.
     this.write(index, (failure) => done(failure === null && written() >= endOffset && isListed()));
   }

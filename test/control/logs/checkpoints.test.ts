@@ -113,6 +113,9 @@ test('before a compaction, checkpoints are written only if they do not cover the
   const points = succeeded(readOffsetCheckpoint(disk, simKernels, '/data', POINTS));
   assert.equal(points.get('t-0'), 200);
   assert.deepEqual(writesOf(200), []);
+  machine.row.logEndOffset = machine.row.highWatermark = 200;
+  machine.row.publish();
+  assert.deepEqual([writesOf(200), writesOf(200)], [[POINTS], []], 'the high watermark has moved');
 });
 
 test('control does not wait for the disk, and old offsets never replace newer ones', () => {
