@@ -29,6 +29,7 @@ export class EndChecks {
   #confirmedEpoch = -1;
   /** Epoch of the last leader whose log this one is known to continue. */
   #alignedEpoch = -1;
+  #failedProbes = 0;
 
   constructor(follower: Follower, records: FetchedRecords) {
     this.#follower = follower;
@@ -53,6 +54,7 @@ export class EndChecks {
   /** Notes that this log continues that of the leader in `epoch`. */
   aligned(epoch: number): void {
     this.#alignedEpoch = epoch;
+    this.#failedProbes = 0;
   }
 
   /**
@@ -106,6 +108,16 @@ export class EndChecks {
     return true;
   }
 
+  /**
+   * Notes that the leader could not send sound records. If only the probes keep failing, its batch with the last offset of this
+   * log is damaged. So it still has that batch, and its epochs are right there. Its repair may be waiting for this replica.
+   */
+  readFailed(): void {
+    if (!this.isProbing) return;
+    this.cancelProbe();
+    if (++this.#failedProbes >= FAILED_PROBES_MAX) this.#confirmedEpoch = this.#follower.leaderEpoch;
+  }
+
   cancelProbe(): void {
     this.#probingEpoch = -1;
   }
@@ -123,3 +135,6 @@ export class EndChecks {
     return highWatermark < log.logEndOffset || this.#divergedEnd === log.logEndOffset;
   }
 }
+
+/** An ordinary fetch succeeds before each of them, so a passing error of the leader's disk does not explain so many. */
+const FAILED_PROBES_MAX = 3;

@@ -158,7 +158,10 @@ export class FollowerPartition {
     assert(!this.#isBusy && this.failure === null, 'one response is taken after the other');
     const records = this.#records;
     const problem = records.check(memory, start, end, this.fetchOffset, this.leaderEpoch);
-    if (problem !== null) return problem;
+    if (problem !== null) {
+      this.readFailed();
+      return problem;
+    }
     // Without a pause, the same records would be fetched again and again.
     if (records.end === start && end > start) return 'there is no whole batch, or it is from a later leader';
     if (this.#endChecks.isProbing) {
@@ -188,6 +191,11 @@ export class FollowerPartition {
     else if (overlaps) this.#restartInBatch(memory, start, records.end, records.baseOffset);
     else this.#stage(memory, start, records.end);
     return null;
+  }
+
+  /** Notes that the leader could not read the records at `fetchOffset`, which can change by this. */
+  readFailed(): void {
+    this.#endChecks.readFailed();
   }
 
   /**

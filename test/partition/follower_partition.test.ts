@@ -91,6 +91,19 @@ test('a log that is behind stays only if a batch of the leader shows that the ep
   assert.deepEqual(storedAfter(batchAt(8, 2)), batchAt(8, 2));
 });
 
+test('a follower goes on if the leader can read all but the batch that would confirm its end', () => {
+  const shard = behindWithOpenEnd();
+  const offsets = [1, 2, 3].map(() => {
+    shard.follower.readFailed();
+    // Failures of ordinary fetches do not count.
+    shard.follower.readFailed();
+    shard.take([batchAt(4, 2)], { highWatermark: 10 });
+    shard.settle();
+    return shard.follower.fetchOffset;
+  });
+  assert.deepEqual(offsets, [3, 3, 6]);
+});
+
 test('the next leader hears the true end of a log whose last record was being fetched again', () => {
   const { follower } = behindWithOpenEnd();
   follower.leaderEpoch++;

@@ -8,7 +8,7 @@ import type { PeerApi, PeerFailure, PeerResponse } from '../../client/peer_reque
 import type { Peers } from '../../client/peers.ts';
 import type { ResponsePool } from '../../client/response_pool.ts';
 import type { Log } from '../../port/log.ts';
-import { errorName } from '../../protocol/errors.ts';
+import { ErrorCode, errorName } from '../../protocol/errors.ts';
 import { batchSizeAt, CURRENT_MAGIC, isControl, magicOf, RECORDS_AT } from '../../protocol/record_batch.ts';
 import { fetchRequest, fetchResponse, type FetchResponse } from '../../protocol/schema/01_fetch.ts';
 import type { Encodable } from '../../protocol/schema_language.ts';
@@ -221,6 +221,8 @@ export class ReplicaFetcher {
     if (follower === null) return this.#schedule.leave(followed);
     // The leader has named the partition twice.
     if (follower.isBusy) return;
+    const { errorCode } = response;
+    if (errorCode === ErrorCode.KAFKA_STORAGE_ERROR || errorCode === ErrorCode.CORRUPT_MESSAGE) follower.readFailed();
     const verdict = judgeResponse(response, follower.log);
     if (verdict.kind === 'retry') return this.#retry(followed, follower, verdict.why, nowMs);
     this.#schedule.pause(followed, nowMs);
