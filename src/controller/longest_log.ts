@@ -3,7 +3,10 @@ import { isAfterQuorumRecovery, lastInSync, NO_LEADER } from './election_candida
 
 /** Where the log of a replica ends. */
 export interface LogEnd {
-  /** Leader epoch of the last record. −1 if the log has none. */
+  /**
+   * Leader epoch of the last record, or −1. A log whose records are all deleted has the last epoch that it knows, which
+   * begins at `endOffset`. Its broker may have led in that epoch without writing.
+   */
   readonly lastEpoch: number;
   readonly lastEpochStartOffset: number;
   readonly endOffset: number;
@@ -127,12 +130,16 @@ function withUnknownLogs(
 }
 
 /**
- * Whether the last epoch of a log begins where a replica that was in sync has committed records of an earlier one. Its
- * leader then wrote alone, and the next leader went on with the older records. Leaders write nothing when they are
- * elected, so no later epoch need show that.
+ * Whether a replica that was in sync shows that a log is outdated, however long it is:
+ *
+ * - The replica has reached a later epoch, even if one of the two has no records left.
+ * - The last epoch of the log begins where the replica has committed records of an earlier one. Its leader then wrote alone,
+ *   and the next leader went on with the older records. Leaders write nothing when they are elected, so no later epoch need
+ *   show that.
  */
 function isRefutedBy({ log, wasInSync }: Described, other: Described): boolean {
   if (wasInSync || !other.wasInSync || other.log.isReplaced || other.log.lastEpoch < 0) return false;
+  if (log.lastEpoch < other.log.lastEpoch) return true;
   return log.lastEpoch > other.log.lastEpoch && log.lastEpochStartOffset < other.log.highWatermark;
 }
 
@@ -140,13 +147,15 @@ function hasOwnRecords(log: ReplicaLog): boolean {
   return typeof log !== 'string' && log.endOffset > 0 && !log.isReplaced;
 }
 
-/**
- * The leader of a later epoch had all that was committed before, so the epoch counts first. A log whose records have all
- * expired has no epoch, but its end still says how far it came.
- */
+/** The leader of a later epoch had all that was committed before, so the epoch counts first. */
 function isBetter({ log }: Described, best: Described | null): boolean {
   if (best === null) return true;
-  const { lastEpoch, endOffset, isReplaced } = best.log;
-  if (log.lastEpoch !== lastEpoch && log.lastEpoch >= 0 && lastEpoch >= 0) return log.lastEpoch > lastEpoch;
+  const { endOffset, isReplaced } = best.log;
+  if (hasLaterRecords(log, best.log)) return true;
+  if (hasLaterRecords(best.log, log)) return false;
   return log.endOffset === endOffset ? isReplaced && !log.isReplaced : log.endOffset > endOffset;
+}
+
+function hasLaterRecords(log: LogEnd, other: LogEnd): boolean {
+  return other.lastEpoch >= 0 && log.lastEpoch > other.lastEpoch && log.lastEpochStartOffset < log.endOffset;
 }

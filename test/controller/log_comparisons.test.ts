@@ -142,6 +142,24 @@ for (const elr of [0, 1]) {
       }
     });
 
+    test('an outdated log does not lead by its offsets if it, or the one in sync, has only deleted records', () => {
+      const emptied = (lastEpoch: number, end: number) => ({ lastEpoch, lastEpochStartOffset: end, endOffset: end });
+      const pairs: [outdated: ModelLog, inSync: ModelLog][] = [
+        [{}, emptied(1, 50)],
+        [emptied(0, 100), { lastEpoch: 1, endOffset: 50 }],
+        [{ lastEpoch: -1 }, { lastEpoch: 1, endOffset: 50 }],
+        [emptied(1, 50), {}],
+      ];
+      for (const [outdated, inSync] of pairs) {
+        const cluster = new Outage(elr);
+        cluster.killInTurn(1, 2);
+        cluster.wait(WAIT_SECONDS);
+        cluster.kill(3);
+        for (const id of [1, 2, 3]) cluster.restart(id, id === 3 ? inSync : outdated);
+        equal(cluster.leader, 3);
+      }
+    });
+
     test('a later epoch does not count if it has replaced records that a replica in sync has committed', () => {
       for (const [highWatermark, leader] of [
         [90, 1],

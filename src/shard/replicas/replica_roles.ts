@@ -241,9 +241,11 @@ export class ReplicaRoles implements LeaderHost {
 
 /** Notes the epoch of the last record in the row. The active controller may ask for it, to elect the longest log. */
 function noteLastEpoch({ row, log }: Replica): void {
-  const { logEndOffset, leaderEpochs } = log!;
-  row.previousLeaderEpoch = leaderEpochs.epochOf(logEndOffset - 1);
-  row.leaderEpochStartOffset = Math.max(0, leaderEpochs.epochStartOf(logEndOffset - 1));
+  const { logStartOffset, logEndOffset, leaderEpochs } = log!;
+  // If all records are deleted, their last epoch now begins at the end.
+  const last = logEndOffset === 0 ? -1 : Math.max(logStartOffset, logEndOffset - 1);
+  row.previousLeaderEpoch = leaderEpochs.epochOf(last);
+  row.leaderEpochStartOffset = Math.max(0, leaderEpochs.epochStartOf(last));
 }
 
 const INHERITED =

@@ -32,7 +32,7 @@ export const describeLogEndsResponse = message('DescribeLogEndsResponse', {
     logs: array({
       /** REPLICA_NOT_AVAILABLE: ask again, the log is not open in this epoch yet. KAFKA_STORAGE_ERROR: it is offline. */
       errorCode: int16(),
-      /** Leader epoch of the last record, or −1. */
+      /** Leader epoch of the last record, or −1. If all records are deleted, the last known epoch, which begins at the end. */
       lastEpoch: int32(),
       lastEpochStartOffset: int64(),
       endOffset: int64(),
