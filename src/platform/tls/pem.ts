@@ -7,9 +7,10 @@ import { KEY_WITHOUT_CERTIFICATE, StoreError, unreadableKey, type Store } from '
 /** Reads certificates and private keys in PEM, in any order. */
 export function readPem(written: string): Store {
   // An environment variable often has a backslash and an n in place of each line break.
-  const text = written.replace(/(?:\\r)?\\n/g, '\n').replace(COMMENTED_BEGIN, '');
+  const lines = written.split(/(?:\\r)?\\n|[\r\n]/);
+  const text = lines.map((line) => (isCommentedOut(line) ? line.replace(BEGIN, '') : line)).join('\n');
   const blocks = [...text.matchAll(/-----BEGIN ([A-Z0-9 ]+)-----([^]*?)-----END \1-----/g)];
-  if (blocks.length < text.split('-----BEGIN ').length - 1) throw new StoreError('it is cut off');
+  if (blocks.length < text.split(BEGIN).length - 1) throw new StoreError('it is cut off');
   const labelled = (ending: string): typeof blocks => blocks.filter(([, label]) => label!.endsWith(ending));
   if (labelled('PKCS7').length > 0) throw new StoreError('it is PKCS #7; convert it with openssl pkcs7 -print_certs');
   const found = labelled('CERTIFICATE');
@@ -28,6 +29,16 @@ export function readPem(written: string): Store {
       });
     },
   };
+}
+
+/** Whether text stands before the BEGIN of this line. OpenSSL skips such a block, so people remove an authority that way. */
+function isCommentedOut(line: string): boolean {
+  const at = line.indexOf(BEGIN);
+  if (at <= 0) return false;
+  // Spaces, byte order marks and quotes do not count.
+  const before = line.slice(0, at).replace(/[^!-~]|["']/g, '');
+  // If line breaks were lost, the text can be a title or the end of another block.
+  return line.includes('-----END ') ? /^[#;/!]+$/.test(before) : before !== '';
 }
 
 /** Whether the purposes that OpenSSL's TRUSTED CERTIFICATE lists behind a certificate rule out TLS. Node drops them. */
@@ -57,12 +68,7 @@ function privateKeyOf(key: string, password: string | null): KeyObject {
   }
 }
 
-/**
- * OpenSSL skips a block whose first line is commented out, so people remove an authority that way. A remark before a block
- * that goes on in the same line does not count: that is a value which has lost its line breaks. Base64 of DER begins with M.
- */
-const COMMENTED_BEGIN =
-  /^[^\w\r\n#;/!-]*[#;/!](?:[#;/! \t]*-----BEGIN |(?!.*-----END ).*-----BEGIN (?![A-Z0-9 ]*-----[ \t]*(?:M|Proc-Type)))/gm;
+const BEGIN = '-----BEGIN ';
 const REJECTED_PURPOSES = 0xa0;
 /** serverAuth, clientAuth and anyExtendedKeyUsage */
 const TLS_PURPOSES: ReadonlySet<string> = new Set(['1.3.6.1.5.5.7.3.1', '1.3.6.1.5.5.7.3.2', '2.5.29.37.0']);

@@ -129,6 +129,7 @@ test('a certificate that is commented out, or marked as not for TLS, is not trus
   const countWith = (text: string) => readTrusted({ pemCertificates: fixture('middle.pem').toString() + text }).length;
   assert.deepEqual([`# A name\n${root}`, `#${root}`, root.replace(/^/gm, '# ')].map(countWith), [2, 1, 1]);
   assert.deepEqual([`# removed: ${root}`, `\xEF\xBB\xBF#${root}`, `!${root}`].map(countWith), [1, 1, 1]);
+  assert.deepEqual([`REM ${root}`, `-- ${root}`, `  "${root}"`].map(countWith), [1, 1, 2]);
   assert.equal(countWith(`# A name\n${root}`.replaceAll('\n', ' ')), 2);
   const marked = (tag: string, purpose: string): string => {
     const purposes = Buffer.from(`300c${tag}0a06082b060105050703${purpose}`, 'hex');
