@@ -1,14 +1,6 @@
-import type { BatchMemory, PartitionLog } from '../log/partition_log.ts';
+import type { BatchMemory } from '../log/partition_log.ts';
+import type { CheckedFollower } from './end_probe.ts';
 import type { FetchedRecords } from './fetched_records.ts';
-
-/** What the checks read of their follower. */
-interface Follower {
-  readonly log: PartitionLog;
-  readonly leaderEpoch: number;
-  readonly lastFetchedEpoch: number;
-  readonly highWatermark: number;
-  readonly isElectable: boolean;
-}
 
 /**
  * Decides whether a follower may append to the end of its log.
@@ -17,28 +9,18 @@ interface Follower {
  * the leader's batches, so the follower checks these cases itself.
  */
 export class EndChecks {
-  readonly #follower: Follower;
+  readonly #follower: CheckedFollower;
   readonly #records: FetchedRecords;
   /** Where committed records were last cut off, as after an unclean election. Those before may differ from the leader's too. */
   #divergedEnd = -1;
   /** True from an empty log on, until it has all committed records. */
   #isNewCopy = false;
-  /** Epoch of the leader that is being probed, or -1. */
-  #probingEpoch = -1;
-  /** Epoch of the last leader that has confirmed the end of this log in a probe. */
-  #confirmedEpoch = -1;
   /** Epoch of the last leader whose log this one is known to continue. */
   #alignedEpoch = -1;
-  #failedProbes = 0;
 
-  constructor(follower: Follower, records: FetchedRecords) {
+  constructor(follower: CheckedFollower, records: FetchedRecords) {
     this.#follower = follower;
     this.#records = records;
-  }
-
-  /** True while the follower fetches its last record again, to compare its epoch with the leader's. */
-  get isProbing(): boolean {
-    return this.#probingEpoch === this.#follower.leaderEpoch;
   }
 
   /**
@@ -54,7 +36,6 @@ export class EndChecks {
   /** Notes that this log continues that of the leader in `epoch`. */
   aligned(epoch: number): void {
     this.#alignedEpoch = epoch;
-    this.#failedProbes = 0;
   }
 
   /**
@@ -82,44 +63,9 @@ export class EndChecks {
     return this.#records.hasExpiredBatch(memory, start, leaderHighWatermark, config.gapsAllowed);
   }
 
-  /**
-   * Begins a probe, and returns true, if the last record may be uncommitted although the leader has not objected. A leader
-   * that was copied after a compaction takes the first remaining batch of an epoch for its start. So it believes that the
-   * epoch before has ended later than it did. Any topic may have been compacted once. A replica that is in sync is never
-   * behind, and so never probes.
-   */
-  beginProbe(leaderHighWatermark: number): boolean {
-    const { log, leaderEpoch } = this.#follower;
-    if (log.logEndOffset >= leaderHighWatermark) return false;
-    if (this.#confirmedEpoch === leaderEpoch || !this.#mayEndDiffer()) return false;
-    this.#probingEpoch = leaderEpoch;
-    return true;
-  }
-
-  /**
-   * Ends the probe, and returns whether the leader has confirmed the end of this log.
-   *
-   * @param epoch that of the leader's batch with the last offset of this log, or of the next batch that it still has
-   */
-  endProbe(epoch: number): boolean {
-    this.cancelProbe();
-    if (epoch !== this.#follower.lastFetchedEpoch) return false;
-    this.#confirmedEpoch = this.#follower.leaderEpoch;
-    return true;
-  }
-
-  /**
-   * Notes that the leader could not send sound records. If only the probes keep failing, its batch with the last offset of this
-   * log is damaged. So it still has that batch, and its epochs are right there. Its repair may be waiting for this replica.
-   */
-  readFailed(): void {
-    if (!this.isProbing) return;
-    this.cancelProbe();
-    if (++this.#failedProbes >= FAILED_PROBES_MAX) this.#confirmedEpoch = this.#follower.leaderEpoch;
-  }
-
-  cancelProbe(): void {
-    this.#probingEpoch = -1;
+  /** Whether the end needs an `EndProbe`. Any topic may have been compacted once. A replica that is in sync is never behind. */
+  needsProbe(leaderHighWatermark: number): boolean {
+    return this.#follower.log.logEndOffset < leaderHighWatermark && this.#mayEndDiffer();
   }
 
   /** Notes a truncation, before the follower lowers its high watermark. */
@@ -135,6 +81,3 @@ export class EndChecks {
     return highWatermark < log.logEndOffset || this.#divergedEnd === log.logEndOffset;
   }
 }
-
-/** An ordinary fetch succeeds before each of them, so a passing error of the leader's disk does not explain so many. */
-const FAILED_PROBES_MAX = 3;

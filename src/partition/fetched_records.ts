@@ -66,6 +66,17 @@ export class FetchedRecords {
     return null;
   }
 
+  /** Returns the offset behind the first checked batches that have the same epochs in another log, or -1 if there are none. */
+  sharedEnd({ view }: BatchMemory, start: number, epochs: { epochOf(offset: number): number }): number {
+    let end = -1;
+    for (let at = start; at < this.end; at += batchSizeAt(view, at, this.end)) {
+      const lastOffset = batchLastOffset(view, at);
+      if (batchLeaderEpoch(view, at) !== epochs.epochOf(lastOffset)) break;
+      end = lastOffset + 1;
+    }
+    return end;
+  }
+
   /**
    * Whether one of the checked batches below `endOffset` has a delete horizon that has passed.
    *

@@ -1,8 +1,8 @@
 import { assert } from '../base/assert.ts';
-import { batchLeaderEpoch } from '../log/batch_header.ts';
 import { LogFailure } from '../log/log_failure.ts';
 import type { BatchMemory, PartitionLog } from '../log/partition_log.ts';
 import { EndChecks } from './end_checks.ts';
+import { EndProbe } from './end_probe.ts';
 import type { FetchedRecords } from './fetched_records.ts';
 import type { LeaderPublication } from './leader_partition.ts';
 
@@ -55,6 +55,8 @@ export class FollowerPartition {
   highWatermark: number;
   /** True while the metadata counts on this replica to have all committed records: it is in sync, or eligible (KIP-966). */
   isElectable = true;
+  /** True if the leader is Apache Kafka or an older Millrace, which keep no tombstones and markers for a missing replica. */
+  hasOlderLeader = false;
   failure: LogFailure | null = null;
   /** True if the follower is in the shard's list of partitions that must commit in this turn. */
   isTouched = false;
@@ -62,6 +64,7 @@ export class FollowerPartition {
   readonly #publication: LeaderPublication;
   readonly #records: FetchedRecords;
   readonly #endChecks: EndChecks;
+  readonly #probe: EndProbe;
   readonly #isDurable: boolean;
   /** True while records are being written, or the log is being truncated. */
   #isBusy = false;
@@ -96,6 +99,7 @@ export class FollowerPartition {
     this.#publication = publication;
     this.#records = records;
     this.#endChecks = new EndChecks(this, records);
+    this.#probe = new EndProbe(this, records);
     this.#host = host;
     log.producers.highWatermarkMoved(this.highWatermark);
     // The log may have records that could not be synced, from the time when this node led. `retrySync` does it.
@@ -121,7 +125,7 @@ export class FollowerPartition {
 
   /** Where the next fetch begins. Everything below is stored here. */
   get fetchOffset(): number {
-    return this.log.logEndOffset - (this.#endChecks.isProbing ? 1 : 0);
+    return this.#probe.isRunning ? this.#probe.offset : this.log.logEndOffset;
   }
 
   /** True while nothing may be fetched, because `alignStart` must come first. */
@@ -164,9 +168,9 @@ export class FollowerPartition {
     }
     // Without a pause, the same records would be fetched again and again.
     if (records.end === start && end > start) return 'there is no whole batch, or it is from a later leader';
-    if (this.#endChecks.isProbing) {
+    if (this.#probe.isRunning) {
       if (records.end === start) this.#followLogStart(Math.min(leaderLogStart, this.highWatermark));
-      else if (!this.#endChecks.endProbe(batchLeaderEpoch(memory.view, start))) this.#copyAgain(leaderLogStart);
+      else this.#continueProbe(memory, start, leaderLogStart);
       return null;
     }
     const overlaps = records.end > start && records.baseOffset < this.fetchOffset;
@@ -183,7 +187,7 @@ export class FollowerPartition {
       this.#copyAgain(leaderLogStart);
       return null;
     }
-    if (this.#endChecks.beginProbe(leaderHighWatermark)) return null;
+    if (this.#endChecks.needsProbe(leaderHighWatermark) && this.#probe.begin()) return null;
     this.#endChecks.aligned(this.leaderEpoch);
     this.#leaderHighWatermark = leaderHighWatermark;
     this.#leaderLogStart = leaderLogStart;
@@ -195,7 +199,7 @@ export class FollowerPartition {
 
   /** Notes that the leader could not read the records at `fetchOffset`, which can change by this. */
   readFailed(): void {
-    this.#endChecks.readFailed();
+    this.#probe.readFailed();
   }
 
   /**
@@ -260,7 +264,14 @@ export class FollowerPartition {
     this.#fail(failure);
   }
 
-  /** Replaces the whole log. Its end alone could hold tombstones and markers that the rest needs, and the leader lacks. */
+  #continueProbe(memory: BatchMemory, start: number, leaderLogStart: number): void {
+    const unconfirmed = this.#probe.take(memory, start, leaderLogStart);
+    if (unconfirmed === null) return;
+    // The end could hold tombstones and markers that the rest needs, and that such a leader has removed.
+    if (this.hasOlderLeader || unconfirmed <= this.log.logStartOffset) this.#copyAgain(leaderLogStart);
+    else this.truncateTo(unconfirmed);
+  }
+
   #copyAgain(leaderLogStart: number): void {
     this.#host.outdated(this);
     this.restartAt(leaderLogStart);
@@ -298,7 +309,7 @@ export class FollowerPartition {
     assert(!this.#isBusy && this.failure === null, 'nothing is written during a truncation');
     this.#isBusy = true;
     this.#cutEpoch = this.leaderEpoch;
-    this.#endChecks.cancelProbe();
+    this.#probe.cancel();
     this.log.lowerRecoveryPoint(offset);
     const prepared = (rejection: LogFailure | null): void => {
       if (this.isCutGivenUp || rejection !== null) return this.#keepLog(rejection);

@@ -79,16 +79,24 @@ function behindWithOpenEnd(): FollowerMachine {
   return shard;
 }
 
-test('a log that is behind stays only if a batch of the leader shows that the epoch reached so far', () => {
-  const storedAfter = (probed: Uint8Array): Uint8Array => {
-    const shard = behindWithOpenEnd();
-    shard.take([probed], { highWatermark: 10 });
-    shard.settle();
-    shard.take([batchAt(8, 2)], { highWatermark: 10 });
-    return shard.storedBytes();
+test('a log that is behind keeps its records up to the last batch that the leader confirms', () => {
+  /** The leader has these batches of the follower's four, and then one of a later epoch. It sends one at a time. */
+  const keptEnd = (shared: number[], hasOlderLeader = false): number => {
+    const shard = new FollowerMachine(1);
+    const { follower, log } = shard;
+    follower.hasOlderLeader = hasOlderLeader;
+    shard.take([batchAt(0), batchAt(2), batchAt(4), batchAt(6)], { highWatermark: 2 });
+    for (let fetches = 0; fetches < 10; fetches++) {
+      const end = log.logEndOffset;
+      const next = shared.find((offset) => offset + 2 > follower.fetchOffset);
+      shard.take([next === undefined ? batchAt(20, 2) : batchAt(next)], { highWatermark: 22 });
+      shard.settle();
+      if (log.logEndOffset > end) return end;
+    }
+    return assert.fail('the follower appends nothing');
   };
-  assert.deepEqual(storedAfter(batchAt(2)), joined(batchAt(0), batchAt(2), batchAt(8, 2)));
-  assert.deepEqual(storedAfter(batchAt(8, 2)), batchAt(8, 2));
+  assert.deepEqual([keptEnd([6]), keptEnd([2, 4]), keptEnd([4]), keptEnd([2]), keptEnd([])], [8, 6, 6, 4, 2]);
+  assert.deepEqual([keptEnd([6], true), keptEnd([2, 4], true)], [8, 0]);
 });
 
 test('a follower goes on if the leader can read all but the batch that would confirm its end', () => {

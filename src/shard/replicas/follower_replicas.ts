@@ -74,6 +74,7 @@ export class FollowerReplicas implements FollowerHost {
       replica.follower.segmentsChanged();
     }
     replica.follower.isElectable = isr.includes(nodeId) || eligibleLeaderReplicas.includes(nodeId);
+    replica.follower.hasOlderLeader = leadership.hasOlderLeader === true;
     this.#options.fetchers.follow(replica, replica.follower);
   }
 

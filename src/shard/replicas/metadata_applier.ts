@@ -4,6 +4,7 @@ import { CONTROL } from '../../calls/thread_calls.ts';
 import { DynamicConfig } from '../../config/dynamic_config.ts';
 import type { NodeConfig, TopicConfig } from '../../config/node_config.ts';
 import { storedTopicConfig } from '../../config/topic_config.ts';
+import { mayDestroyRecords } from '../../metadata/cluster_image.ts';
 import type { MetadataChanges } from '../../metadata/metadata_changes.ts';
 import type { MetadataImage } from '../../metadata/metadata_image.ts';
 import type { TopicImage } from '../../metadata/topic_image.ts';
@@ -232,7 +233,18 @@ export class MetadataApplier implements MetadataChanges {
     const { leader, leaderEpoch, partitionEpoch, replicas, isr, eligibleLeaderReplicas, directories } = assigned;
     const isRegistered = image.cluster.brokers.get(config.nodeId)?.incarnationId === incarnationId;
     const isLeader = leader === config.nodeId && isRegistered;
-    return { isLeader, leader, leaderEpoch, partitionEpoch, replicas, isr, eligibleLeaderReplicas, directories };
+    const hasOlderLeader = mayDestroyRecords(image.cluster.brokers.get(leader));
+    return {
+      isLeader,
+      hasOlderLeader,
+      leader,
+      leaderEpoch,
+      partitionEpoch,
+      replicas,
+      isr,
+      eligibleLeaderReplicas,
+      directories,
+    };
   }
 
   #isGone(known: KnownPartition): boolean {

@@ -26,6 +26,8 @@ export interface ReplicaIdentity {
 export interface Leadership extends Assignment {
   /** Replicas outside the ISR that have all committed records (KIP-966). */
   readonly eligibleLeaderReplicas?: readonly number[];
+  /** Whether the leader is Apache Kafka or an older Millrace. */
+  readonly hasOlderLeader?: boolean;
   readonly isLeader: boolean;
 }
 
