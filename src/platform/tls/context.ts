@@ -9,7 +9,7 @@ import { isForHost } from './host_names.ts';
 import { describeFailure, describeRejection } from './reasons.ts';
 import type { KeyEntry } from './store.ts';
 import { readKeys, readTrusted } from './stores.ts';
-import { subjectOf } from './subject.ts';
+import { hasReadableSubject, subjectOf } from './subject.ts';
 
 /** One of these is called once for a handshake. After `failed`, the caller destroys the socket. */
 export interface HandshakeEvents {
@@ -125,8 +125,9 @@ export class TlsContext {
       stream.allowHalfOpen = true;
       const certificate = stream.getPeerX509Certificate();
       if (certificate === undefined && clientAuth !== 'required') events.secured(stream, null);
-      else if (certificate !== undefined && stream.authorized) events.secured(stream, subjectOf(certificate.raw));
-      else events.failed(describeRejection('client', stream));
+      else if (certificate === undefined || !stream.authorized) events.failed(describeRejection('client', stream));
+      else if (hasReadableSubject(certificate.raw)) events.secured(stream, subjectOf(certificate.raw));
+      else events.failed("the client's certificate has a malformed subject");
     });
     server.on('tlsClientError', (error, stream) => {
       const reason = stream.authorizationError ? describeRejection('client', stream) : describeFailure(error);
@@ -144,6 +145,8 @@ export class TlsContext {
 
   #serverProblem(stream: TLSSocket, host: string): string | null {
     const { pins, trust, checksHostName, acceptsAnyServer } = this.#settings;
+    const certificate = stream.getPeerCertificate();
+    if (!hasReadableSubject(certificate.raw)) return "the server's certificate has a malformed subject";
     if (acceptsAnyServer === true && pins.length === 0) return null;
     const isPinEnough = pins.length > 0 && trust === null;
     if (!stream.authorized && !isPinEnough) {
@@ -153,7 +156,6 @@ export class TlsContext {
     if (pins.length > 0 && !provenPart(chainOf(stream)).some((certificate) => pins.includes(pinOf(certificate)))) {
       return "the server's certificate is not valid, or does not lead to a pinned key";
     }
-    const certificate = stream.getPeerCertificate();
     if (!checksHostName || isForHost(certificate, host, trust !== null)) return null;
     const names = certificate.subjectaltname ?? subjectOf(certificate.raw);
     return `the server's certificate is for ${names}, not for ${host}; use one of its names, or turn the check off with an empty ssl.endpoint.identification.algorithm`;

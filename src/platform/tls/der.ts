@@ -10,9 +10,10 @@ export class Der {
   readonly encoded: Buffer;
   readonly content: Buffer;
 
-  /** Reads the value at the start of `bytes`. Throws if it is cut off. */
+  /** Reads the value at the start of `bytes`. Throws if it is cut off or malformed. */
   constructor(bytes: Buffer) {
     this.tag = bytes.readUInt8(0);
+    if ((this.tag & LONG_TAG) === LONG_TAG) throw new StoreError('it is damaged');
     const first = bytes.readUInt8(1);
     const lengthBytes = first > INDEFINITE ? first - INDEFINITE : 0;
     const start = 2 + lengthBytes;
@@ -67,5 +68,7 @@ export class Der {
 
 export const SEQUENCE = 0x30;
 const CONSTRUCTED = 0x20;
+/** The tag goes on in the next byte. Nothing here needs that, and taking the byte for a length would find other parts. */
+const LONG_TAG = 0x1f;
 /** In place of a length: the content ends with two zeros. Greater values say how many bytes the length has. */
 const INDEFINITE = 0x80;

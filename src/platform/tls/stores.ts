@@ -6,6 +6,7 @@ import { JKS_MAGIC, readJks } from './jks.ts';
 import { readPem } from './pem.ts';
 import { readPkcs12 } from './pkcs12.ts';
 import { KEY_WITHOUT_CERTIFICATE, StoreError, type KeyEntry, type Store } from './store.ts';
+import { hasReadableSubject } from './subject.ts';
 
 /**
  * Returns the first key of each algorithm, such as one for RSA and one for ECDSA, or why there is none. OpenSSL chooses
@@ -22,6 +23,9 @@ export function readKeys(source: KeySource): readonly KeyEntry[] | string {
     if (entries.some(({ key, chain }) => !chain[0]?.checkPrivateKey(key))) {
       throw new StoreError(KEY_WITHOUT_CERTIFICATE);
     }
+    if (!entries.every(({ chain }) => chain.every(isWellFormed))) {
+      throw new StoreError('one of its certificates has a malformed subject or date');
+    }
     const algorithms = entries.map(({ key }) => key.asymmetricKeyType);
     return entries.filter((_, index) => algorithms.indexOf(algorithms[index]) === index);
   });
@@ -30,7 +34,9 @@ export function readKeys(source: KeySource): readonly KeyEntry[] | string {
 /** Returns the trusted certificates, or why there is none. */
 export function readTrusted(source: TrustSource): readonly X509Certificate[] | string {
   return orProblem('path' in source ? `the trust store ${source.path}` : 'ssl.truststore.certificates', () => {
-    const { trusted } = 'path' in source ? readStore(source) : readPem(source.pemCertificates);
+    const store = 'path' in source ? readStore(source) : readPem(source.pemCertificates);
+    // Refusing the whole store would keep the former one in use, with the authorities that were removed.
+    const trusted = store.trusted.filter(isWellFormed);
     if (trusted.length === 0) throw new StoreError('it contains no certificate');
     return trusted;
   });
@@ -61,6 +67,11 @@ function readStore({ path, password }: StoreFile): Store {
   const first = new Der(bytes).at(0);
   if (first.tag === INTEGER && first.integer === PKCS12_VERSION) return readPkcs12(bytes, password);
   throw new StoreError('it is DER, as in .cer, .der and .p7b, but no store; convert it to PEM with openssl');
+}
+
+/** Checks what OpenSSL does not when it parses a certificate. */
+function isWellFormed({ raw, validFromDate, validToDate }: X509Certificate): boolean {
+  return hasReadableSubject(raw) && !Number.isNaN(validToDate.getTime() - validFromDate.getTime());
 }
 
 function remedyFor(bytes: Buffer): string {

@@ -3,12 +3,24 @@ import { Der, SEQUENCE } from './der.ts';
 /**
  * Returns the subject of a certificate as Java's `X500Principal` spells it (RFC 2253), so that ACLs and mapping rules that
  * were written for Apache Kafka match. Node's own spelling has another order, other names and other escapes.
+ *
+ * @param certificate has passed `hasReadableSubject`, as all that `stores.ts` returns have
  */
 export function subjectOf(certificate: Buffer): string {
   // Signature algorithm, issuer, validity and subject are the first four sequences.
   const subject = new Der(certificate).at(0).children.filter(({ tag }) => tag === SEQUENCE)[3]!;
   const names = subject.children.map(({ children }) => children.map(spell).join('+'));
   return names.reverse().join(',');
+}
+
+/** OpenSSL accepts encodings that DER forbids, and an authority may copy the subject of a request byte for byte. */
+export function hasReadableSubject(certificate: Buffer): boolean {
+  try {
+    subjectOf(certificate);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 function spell(attribute: Der): string {

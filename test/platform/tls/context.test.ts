@@ -1,11 +1,14 @@
 import assert from 'node:assert/strict';
+import { sign, X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import net from 'node:net';
 import { Duplex } from 'node:stream';
 import { test } from 'node:test';
 import tls from 'node:tls';
+import { createAuthority, issueCertificate } from '../../../src/platform/tls/certificates.ts';
 import { TlsContext } from '../../../src/platform/tls/context.ts';
-import { fixture, fixtureKeys, settings } from './fixtures.ts';
+import { Der } from '../../../src/platform/tls/der.ts';
+import { fixture, fixtureKeys, keysOf, settings } from './fixtures.ts';
 
 test('a damaged record right behind a refused certificate does not end the thread', async (t) => {
   // Early versions of Node 24 leave a socket without a listener for errors once its handshake is done.
@@ -42,4 +45,59 @@ test('a damaged record right behind a refused certificate does not end the threa
   tls.connect({ socket, ...credentials, rejectUnauthorized: false }).on('error', () => {});
   await new Promise((closed) => raw.on('error', () => {}).on('close', closed));
   assert.match(reasons[0]!, /not signed/);
+});
+
+const authority = await createAuthority({ subject: 'CN=Authority', validDays: 9 });
+const carol = await issueCertificate(authority, { subject: 'CN=carol.anderson', hosts: ['127.0.0.1'], validDays: 9 });
+
+/** Returns the certificate of carol, signed anew after `change` has overwritten some of its bytes. */
+function changedCertificate(change: (signed: Buffer) => void): string {
+  const parts = new Der(Buffer.from(new X509Certificate(carol.certificate).raw));
+  const signed = parts.at(0).encoded;
+  change(signed);
+  const signature = sign('sha256', signed, authority.key);
+  const content = Buffer.concat([signed, parts.at(1).encoded, Buffer.of(3, signature.length + 1, 0), signature]);
+  return String(new X509Certificate(Buffer.of(0x30, 0x82, content.length >> 8, content.length, ...content)));
+}
+
+/** The tag or the length of the name takes more bytes than DER allows. */
+const oddSubjects = ['1f0c0d', '0c8700000000000007'].map((header) =>
+  changedCertificate((signed) => signed.write(header, signed.indexOf('carol') - 2, 'hex')),
+);
+
+test('a peer with a malformed subject is refused, also if its certificate is trusted', async (t) => {
+  const trust = { pemCertificates: authority.certificate };
+  const context = TlsContext.load(settings({ keys: keysOf(carol), trust, clientAuth: 'required' })) as TlsContext;
+  const server = net.createServer();
+  t.after(() => server.close());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  for (const cert of oddSubjects) {
+    for (const peer of ['client', 'server']) {
+      const socket = net.connect((server.address() as net.AddressInfo).port, '127.0.0.1');
+      const [connection] = await Promise.all([once(server, 'connection'), once(socket, 'connect')]);
+      const accepted = connection[0] as net.Socket;
+      for (const end of [socket, accepted]) t.after(() => end.destroy());
+      const { promise, resolve } = Promise.withResolvers<string>();
+      const events = { secured: () => resolve('secured'), failed: resolve };
+      if (peer === 'client') {
+        context.accept(accepted, events);
+        tls.connect({ socket, key: carol.key, cert, rejectUnauthorized: false }).on('error', () => {});
+      } else {
+        context.connect(socket, '127.0.0.1', events);
+        new tls.TLSSocket(accepted, { isServer: true, key: carol.key, cert }).on('error', () => {});
+      }
+      assert.equal(await promise, `the ${peer}'s certificate has a malformed subject`);
+    }
+  }
+});
+
+test('a context holds no certificate with a malformed subject or date', () => {
+  const oddDates = [0, 1].map((at) =>
+    changedCertificate((signed) => new Der(signed).at(4).at(at).content.write('99', 2)),
+  );
+  for (const certificate of [...oddSubjects, ...oddDates]) {
+    assert.match(TlsContext.load(settings({ keys: keysOf({ ...carol, certificate }) })) as string, /malformed/);
+    const trust = { pemCertificates: certificate + authority.certificate };
+    assert.equal((TlsContext.load(settings({ trust })) as TlsContext).trusted!.length, 1);
+  }
 });
