@@ -70,4 +70,4 @@ export function distinctNodes(...lists: readonly (readonly MissingNode[])[]): Mi
   return Array.from(reasons.values(), ([first]) => first!).sort((one, other) => one.nodeId - other.nodeId);
 }
 
-const DESCRIBE_CLUSTER = { request: describeClusterRequest, response: describeClusterResponse };
+export const DESCRIBE_CLUSTER = { request: describeClusterRequest, response: describeClusterResponse };

@@ -1,6 +1,7 @@
 import { addressText } from '../config/address.ts';
 import type { MetadataResponse } from '../protocol/schema/03_metadata.ts';
 import { AdminError, orFailure } from './admin_error.ts';
+import { DESCRIBE_CLUSTER } from './brokers.ts';
 import { METADATA, type ClusterClient } from './cluster_client.ts';
 
 type Brokers = MetadataResponse['brokers'];
@@ -8,10 +9,20 @@ type Brokers = MetadataResponse['brokers'];
 /**
  * Asks the brokers about each other. One that is cut off from the controllers answers from old metadata without an error, but
  * the others stop listing it when it is fenced. This needs no rights, and works with Apache Kafka too.
+ *
+ * Behind a tunnel, the advertised addresses may lead to another cluster, even one with the same id: containers have a default.
+ * So a command leaves its first server only for a reason, and only for brokers that share a topic with it.
  */
 export class Witnesses {
   readonly #cluster: ClusterClient;
+  readonly #serverId: number;
   #brokers: Brokers;
+  /** Whether a broker was seen to be fenced. Null before the first round. */
+  #hasDropouts: boolean | null = null;
+  /** Some topics of the first server. Null if it has not responded. */
+  #sample: Promise<MetadataResponse['topics'] | null> | undefined;
+  /** The addresses that have shown a topic of the sample. */
+  readonly #proven = new Set<string>();
   /** The brokers that owe a response. Only one round waits for each. */
   readonly #silent = new Set<number>();
   #current: ReadonlySet<string> = new Set();
@@ -20,33 +31,79 @@ export class Witnesses {
 
   /**
    * @param cluster a client on whose connections no other request waits
+   * @param serverId the first server, which the user has named
    * @param brokers those that the first server has listed
    */
-  constructor(cluster: ClusterClient, brokers: Brokers) {
+  constructor(cluster: ClusterClient, serverId: number, brokers: Brokers) {
     this.#cluster = cluster;
+    this.#serverId = serverId;
     this.#brokers = brokers;
   }
 
-  /** Returns the addresses of the brokers that answer, and that all others list. It is empty for a single broker. */
+  /** Returns the addresses of brokers that answer, and that all others list. It is empty until a broker has dropped out. */
   async currentBrokers(): Promise<ReadonlySet<string>> {
-    const nowMs = this.#cluster.options.clock.monotonicMs();
-    if (nowMs >= this.#dueMs && (this.#brokers.length > 1 || this.#current.size > 0)) {
-      this.#dueMs = nowMs + ROUND_MS;
-      this.#round = this.#compare();
+    const { clock } = this.#cluster.options;
+    if (clock.monotonicMs() >= this.#dueMs) {
+      this.#dueMs = Infinity;
+      this.#round = this.#compare().finally(() => (this.#dueMs = clock.monotonicMs() + ROUND_MS));
     }
     await this.#round;
     return this.#current;
   }
 
   async #compare(): Promise<void> {
+    const isServer = (broker: Brokers[number]): boolean => addressText(broker) === this.#cluster.nameOf(this.#serverId);
+    this.#hasDropouts ??= !this.#brokers.some(isServer) && (await this.#serverMayBeFenced());
+    if (this.#brokers.length <= 1 && !this.#hasDropouts) return;
     const lists = await this.#gatherLists();
     const listed = this.#brokers.filter(({ nodeId }) =>
       lists.values().every((list) => list.some((one) => one.nodeId === nodeId)),
     );
-    const current = listed.filter(({ nodeId }) => lists.has(nodeId));
+    this.#hasDropouts ||= listed.length < this.#brokers.length;
+    let current = listed.filter(({ nodeId }) => lists.has(nodeId));
+    if (this.#hasDropouts && current.length > 0) {
+      current = current.some(isServer) ? current.filter(isServer) : await this.#ofSameCluster(current);
+    }
     if (current.length === 0) return;
-    this.#current = new Set(current.map(addressText));
+    if (this.#hasDropouts) this.#current = new Set(current.map(addressText));
     this.#brokers = lists.get(current[0]!.nodeId)!;
+  }
+
+  /** A broker that has heard of its own fence lists the same brokers as the others. Apache Kafka tells this since 4.0. */
+  async #serverMayBeFenced(): Promise<boolean> {
+    const response = await orFailure(
+      this.#cluster.ask(this.#serverId, DESCRIBE_CLUSTER, (version) => ({
+        includeClusterAuthorizedOperations: false,
+        includeFencedBrokers: version >= 2,
+      })),
+    );
+    return !(response instanceof AdminError) && response.brokers.some(({ isFenced }) => isFenced);
+  }
+
+  /** Compares topic ids, which are random. If the first server is gone, only the cluster id is left to go by. */
+  async #ofSameCluster(brokers: Brokers): Promise<Brokers> {
+    this.#sample ??= this.#topicsAt(this.#serverId, null).then((all) => all?.slice(0, SAMPLE_TOPICS) ?? null);
+    const sample = await this.#sample;
+    if (sample === null) return brokers;
+    const ids = new Set(sample.map(({ topicId }) => topicId));
+    const names = sample.map(({ name }) => ({ name }));
+    const isProven = (broker: Brokers[number]): boolean => this.#proven.has(addressText(broker));
+    const questions = brokers
+      .filter((broker) => !isProven(broker))
+      .map(async (broker) => {
+        const topics = await this.#topicsAt(broker.nodeId, names);
+        if (topics?.some(({ topicId }) => ids.has(topicId))) this.#proven.add(addressText(broker));
+      });
+    await Promise.all(questions);
+    return brokers.filter(isProven);
+  }
+
+  async #topicsAt(
+    nodeId: number,
+    topics: { name: string | null }[] | null,
+  ): Promise<MetadataResponse['topics'] | null> {
+    const response = await orFailure(this.#cluster.ask(nodeId, METADATA, { topics, allowAutoTopicCreation: false }));
+    return response instanceof AdminError ? null : response.topics;
   }
 
   async #gatherLists(): Promise<Map<number, Brokers>> {
@@ -68,6 +125,7 @@ export class Witnesses {
   }
 }
 
+const SAMPLE_TOPICS = 20;
 const ROUND_MS = 3000;
 /** Enough for TLS and a login over a long distance. */
 const WAIT_MS = 2000;

@@ -23,23 +23,46 @@ test('a client prefers a current broker to its first server', async (t) => {
   equal(await cluster.anyBroker(), 2);
 });
 
-test('brokers that others no longer list are avoided, even if they list each other and one is frozen', async () => {
-  const all = [1, 2, 3, 4];
+const SERVER = -2;
+
+/** Returns a function that runs a round. Brokers without a list are frozen, and `strangers` have other topics. */
+function roundsOf(server: string, listed: number[], { isFenced = false, strangers = [0] } = {}) {
   let lists: Record<number, number[]> = {};
   let nowMs = 0;
   const cluster = {
     options: { clock: { monotonicMs: () => (nowMs += 60_000) } },
     learn() {},
+    nameOf: () => server,
     pause: () => turn(),
-    ask: (id: number) => (lists[id] ? Promise.resolve({ brokers: brokersOf(lists[id]) }) : new Promise(() => {})),
+    ask(id: number) {
+      const topics = [{ name: 'orders', topicId: strangers.includes(id) ? 'theirs' : 'ours' }];
+      if (id === SERVER) return Promise.resolve({ brokers: [{ isFenced }], topics });
+      return lists[id] ? Promise.resolve({ brokers: brokersOf(lists[id]), topics }) : new Promise(() => {});
+    },
   };
-  const witnesses = new Witnesses(cluster as unknown as ClusterClient, brokersOf(all));
-  const currentWith = async (told: typeof lists): Promise<string[]> => {
+  const witnesses = new Witnesses(cluster as unknown as ClusterClient, SERVER, brokersOf(listed));
+  return async (told: typeof lists): Promise<string[]> => {
     lists = told;
     return [...(await witnesses.currentBrokers())];
   };
-  deepEqual(await currentWith({ 1: all, 2: all, 3: all, 4: all }), ['b:1', 'b:2', 'b:3', 'b:4']);
+}
+
+test('brokers that others no longer list are avoided, even if they list each other and one is frozen', async () => {
+  const all = [1, 2, 3, 4];
+  const currentWith = roundsOf('b:1', all);
+  deepEqual(await currentWith({ 1: all, 2: all, 3: all, 4: all }), []);
   deepEqual(await currentWith({ 1: all, 2: all, 3: [3, 4] }), ['b:3']);
   deepEqual(await currentWith({ 1: all, 2: all, 3: [2, 3] }), ['b:3']);
   deepEqual(await currentWith({ 1: all, 2: [2], 3: [2, 3] }), ['b:2']);
+});
+
+test('a server that has heard of its own fence is avoided, even if one broker is left', async () => {
+  deepEqual(await roundsOf('b:1', [2], { isFenced: true })({ 2: [2] }), ['b:2']);
+});
+
+test('a tunnel is left neither without a reason, nor for a cluster that only has the same id', async () => {
+  const lists = { 1: [1, 2], 2: [1, 2] };
+  deepEqual(await roundsOf('tunnel:1', [1, 2])(lists), []);
+  deepEqual(await roundsOf('tunnel:1', [1, 2], { isFenced: true, strangers: [1] })(lists), ['b:2']);
+  deepEqual(await roundsOf('b:1', [1, 2], { strangers: [2] })({ ...lists, 2: [2] }), []);
 });

@@ -55,7 +55,7 @@ export function withCluster(
     });
     const { brokers } = await makeContact(cluster);
     using forWitnesses = cluster.fork();
-    witnesses = new Witnesses(forWitnesses, brokers);
+    witnesses = new Witnesses(forWitnesses, await cluster.anyBroker(), brokers);
     return await execute(cluster, session);
   });
 }
