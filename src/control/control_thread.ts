@@ -113,7 +113,7 @@ export class ControlThread implements ChannelHandler {
     this.#calls = this.#buildCalls();
     this.#requests = buildRequests({
       ...common,
-      bestReplicaOf: (partition) => this.#node.elections.comparisons.bestReplicaOf(partition),
+      bestReplicaOf: (partition, awaited) => this.#node.elections.comparisons.bestReplicaOf(partition, awaited),
       ask: this.#askItself,
       stop: () => this.stop(),
     });

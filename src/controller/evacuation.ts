@@ -4,7 +4,7 @@ import type { TopicImage } from '../metadata/topic_image.ts';
 import type { ElectLeadersRequest } from '../protocol/schema/43_elect_leaders.ts';
 import type { AlterPartitionReassignmentsRequest } from '../protocol/schema/45_alter_partition_reassignments.ts';
 import type { ImageView, PartitionOfTopic } from './cluster_view.ts';
-import { electionType } from './leader_elections.ts';
+import { electionType, PATIENT_ELECTION_MS } from './leader_elections.ts';
 import { NO_LEADER } from './election_candidates.ts';
 import { isUsable } from './replica_placer.ts';
 
@@ -116,12 +116,13 @@ class EvacuationPlan {
     });
     const topics = Array.from(this.#moves, ([name, partitions]) => ({ name, partitions }));
     const topicPartitions = Array.from(this.#elections, ([topic, partitions]) => ({ topic, partitions }));
-    const timeoutMs = 30_000;
     return {
       partitionsLeft: this.#loadOf(this.#brokerId),
-      request: topics.length === 0 ? null : { timeoutMs, allowReplicationFactorChange: true, topics },
+      request: topics.length === 0 ? null : { timeoutMs: 30_000, allowReplicationFactorChange: true, topics },
       elections:
-        topicPartitions.length === 0 ? null : { timeoutMs, electionType: electionType.unclean, topicPartitions },
+        topicPartitions.length === 0
+          ? null
+          : { timeoutMs: PATIENT_ELECTION_MS, electionType: electionType.unclean, topicPartitions },
       obstacles: this.#obstacles,
       problem: this.#problem,
     };

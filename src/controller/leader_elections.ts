@@ -17,6 +17,12 @@ export interface PlannedElections {
 export const electionType = { preferred: 0, unclean: 1 } as const;
 
 /**
+ * With this `timeoutMs`, an unclean election is rejected until the living replicas have described their logs. A new
+ * election type would fail with older controllers.
+ */
+export const PATIENT_ELECTION_MS = 2 ** 31 - 1;
+
+/**
  * Plans the elections that a client asks for. A preferred election makes the first replica the leader again, if it is in
  * sync. An unclean one elects a living replica if the partition has no leader, whatever the topic allows. It prefers
  * the one that `bestReplicaOf` names.
@@ -26,18 +32,19 @@ export const electionType = { preferred: 0, unclean: 1 } as const;
 export function planElections(
   request: ElectLeadersRequest,
   cluster: ImageView,
-  bestReplicaOf: (partition: PartitionOfTopic) => number,
+  bestReplicaOf: (partition: PartitionOfTopic, awaited: readonly number[]) => number | null,
 ): PlannedElections {
   const changes = new PartitionChanges(cluster);
   const records: MetadataRecord[] = [];
   const isUnclean = request.electionType === electionType.unclean;
+  const isPatient = isUnclean && request.timeoutMs === PATIENT_ELECTION_MS;
   const elect = (partition: PartitionOfTopic): ErrorCode => {
     const { leader, replicas } = partition.state;
     if (isUnclean ? leader !== NO_LEADER : leader === replicas[0]) return ErrorCode.ELECTION_NOT_NEEDED;
-    const change = changes.plan(partition, {
-      election: isUnclean ? 'unclean' : 'preferred',
-      best: bestReplicaOf(partition),
-    });
+    const rivals = isPatient ? replicas.filter((id) => changes.mayLead(partition.state, id)) : [];
+    const best = bestReplicaOf(partition, rivals.length > 1 ? rivals : []);
+    if (best === null) return ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE;
+    const change = changes.plan(partition, { election: isUnclean ? 'unclean' : 'preferred', best });
     if (change !== null) records.push(change.record);
     else return isUnclean ? ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE : ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE;
     return ErrorCode.NONE;

@@ -26,6 +26,8 @@ export interface LogComparisonsOptions {
 interface Comparison extends SurveyedPartition {
   /** The best living replica so far, or `NO_LEADER`. */
   best: number;
+  /** The living replicas from which no answer is awaited any more. */
+  heard: readonly number[];
   /** When the partition no longer waits for absent replicas. Infinity while that time has not begun to run. */
   waitEndMs: number;
 }
@@ -124,10 +126,14 @@ export class LogComparisons {
     new ComparisonReports().tellWaits(this.#options.stalls);
   }
 
-  /** Returns the living replica with the longest log, as far as the brokers have answered, or `NO_LEADER`. */
-  bestReplicaOf(partition: PartitionOfTopic): number {
-    const comparison = this.#comparisons.get(keyOf(partition));
-    return comparison?.leaderEpoch === partition.state.leaderEpoch ? comparison.best : NO_LEADER;
+  /**
+   * Returns the living replica with the longest log, as far as the brokers have answered, or `NO_LEADER`. Returns null
+   * while one of the `awaited` replicas still has time to answer.
+   */
+  bestReplicaOf(partition: PartitionOfTopic, awaited: readonly number[]): number | null {
+    const known = this.#comparisons.get(keyOf(partition));
+    const comparison = known?.leaderEpoch === partition.state.leaderEpoch ? known : undefined;
+    return awaited.every((id) => comparison?.heard.includes(id)) ? (comparison?.best ?? NO_LEADER) : null;
   }
 
   #haveBrokersChanged(): boolean {
@@ -171,7 +177,15 @@ export class LogComparisons {
     const { leaderEpoch } = state;
     const known = this.#comparisons.get(keyOf(asked));
     if (known?.leaderEpoch === leaderEpoch) return known;
-    const comparison = { topicId, partition, leaderEpoch, answers: new Map(), best: NO_LEADER, waitEndMs: Infinity };
+    const comparison = {
+      topicId,
+      partition,
+      leaderEpoch,
+      answers: new Map(),
+      best: NO_LEADER,
+      heard: [],
+      waitEndMs: Infinity,
+    };
     this.#comparisons.set(keyOf(asked), comparison);
     return comparison;
   }
@@ -201,6 +215,7 @@ export class LogComparisons {
     if (isBestGone || time === 'after-return') comparison.waitEndMs = Infinity;
     if (time === 'after-wait') comparison.waitEndMs = Math.min(comparison.waitEndMs, nowMs + electionWaitMs);
     comparison.best = leader;
+    comparison.heard = state.replicas.filter((id, at) => logs[at] !== 'asked' && changes.mayLead(state, id));
     if (time === 'now' || (time === 'after-wait' && nowMs >= comparison.waitEndMs)) {
       elections.add(missing.length === 0 ? 'all-compared' : 'some-compared', partition, missing);
       return changes.plan(partition, { election: 'unclean', best: leader })?.record ?? null;

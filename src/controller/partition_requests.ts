@@ -31,8 +31,8 @@ export interface PartitionRequestsOptions {
   readonly ownBroker: OwnBroker | null;
   /** Whether a node is leaving the cluster, has left it or is lost. */
   readonly isGone: (nodeId: number) => boolean;
-  /** Returns the replica that an unclean election should prefer, or −1. */
-  readonly bestReplicaOf: (partition: PartitionOfTopic) => number;
+  /** Returns the replica that an unclean election should prefer, or −1. Null while one of `awaited` has not answered. */
+  readonly bestReplicaOf: (partition: PartitionOfTopic, awaited: readonly number[]) => number | null;
   /** Called when an internal topic begins to get more replicas. */
   readonly replicated: (topic: string, replicas: number) => void;
   /** Called when the topic of the transactions gets a `min.insync.replicas`, or loses it. */

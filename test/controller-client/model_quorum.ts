@@ -81,7 +81,7 @@ export class ModelController implements DecisionLog {
       ownBroker,
       kraftVersion: () => 1,
       isGone: () => false,
-      bestReplicaOf: (partition) => this.comparisons.bestReplicaOf(partition),
+      bestReplicaOf: (partition, awaited) => this.comparisons.bestReplicaOf(partition, awaited),
       silent: (brokerId) => this.silent.push(brokerId),
       minimumChanged: () => {},
       replicated: (name, replicas) => this.replicated.push(`${name} ${replicas}`),

@@ -1,5 +1,6 @@
 import { deepEqual, equal } from 'node:assert/strict';
 import { suite, test } from 'node:test';
+import { PATIENT_ELECTION_MS } from '../../src/controller/leader_elections.ts';
 import { uuidOfRandomBytes } from '../../src/base/uuid.ts';
 import { RECOVERY_EPOCHS } from '../../src/consensus/other_history.ts';
 import { ImageView } from '../../src/controller/cluster_view.ts';
@@ -376,6 +377,20 @@ for (const elr of [0, 1]) {
       allowed.controller.write(UNCLEAN);
       allowed.wait(1);
       deepEqual([asked.leader, allowed.leader], [2, 2]);
+    });
+
+    test('the unclean election for a node that leaves waits for the answers of the living brokers', () => {
+      const cluster = new Outage(elr);
+      cluster.killInTurn(1, 2, 3);
+      cluster.restart(1, { endOffset: 50 });
+      cluster.restart(2, 'failed');
+      const request = { electionType: 1, topicPartitions: null, timeoutMs: PATIENT_ELECTION_MS };
+      for (const leader of [-1, 2]) {
+        cluster.answer((response) => cluster.controller.requests.partitions.electLeaders(request, response));
+        equal(cluster.leader, leader);
+        cluster.controller.brokerLogs.of.set(2, {});
+        cluster.wait(3);
+      }
     });
 
     test('a topic that allows unclean elections does not take a new, empty log by itself', () => {
