@@ -50,7 +50,7 @@ export type TrustSource = StoreFile | { readonly pemCertificates: string };
 
 /** What a completed handshake has shown. */
 export interface TlsSession {
-  /** The subject of the peer's verified certificate, spelled as Java does (RFC 2253). Null if it has presented none. */
+  /** The subject of the peer's verified certificate, spelled as Java does (RFC 2253). Null if there is none. */
   readonly peerSubject: string | null;
   /** Returns bytes that only the two ends of this connection know (RFC 9266), for proofs that nobody can relay. */
   channelBinding(): Uint8Array;

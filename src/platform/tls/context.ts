@@ -98,10 +98,12 @@ export class TlsContext {
     const failed = (error: Error): void => events.failed(describeFailure(error));
     stream.on('error', failed);
     stream.once('secureConnect', () => {
-      const problem = this.#serverProblem(stream, host);
+      // Node 24.0 aborts in `getPeerCertificate` if a name holds no string, so a stranger's certificate is left unread.
+      const isUnchecked = this.#settings.acceptsAnyServer === true && this.#settings.pins.length === 0;
+      const problem = isUnchecked ? null : this.#serverProblem(stream, host);
       if (problem !== null) return events.failed(problem);
       stream.off('error', failed);
-      events.secured(stream, subjectOf(stream.getPeerCertificate().raw));
+      events.secured(stream, isUnchecked ? null : subjectOf(stream.getPeerCertificate().raw));
     });
   }
 
@@ -144,10 +146,7 @@ export class TlsContext {
   }
 
   #serverProblem(stream: TLSSocket, host: string): string | null {
-    const { pins, trust, checksHostName, acceptsAnyServer } = this.#settings;
-    const certificate = stream.getPeerCertificate();
-    if (!hasReadableSubject(certificate.raw)) return "the server's certificate has a malformed subject";
-    if (acceptsAnyServer === true && pins.length === 0) return null;
+    const { pins, trust, checksHostName } = this.#settings;
     const isPinEnough = pins.length > 0 && trust === null;
     if (!stream.authorized && !isPinEnough) {
       const hint = trust === null ? WITHOUT_TRUST_STORE : '';
@@ -156,6 +155,8 @@ export class TlsContext {
     if (pins.length > 0 && !provenPart(chainOf(stream)).some((certificate) => pins.includes(pinOf(certificate)))) {
       return "the server's certificate is not valid, or does not lead to a pinned key";
     }
+    const certificate = stream.getPeerCertificate();
+    if (!hasReadableSubject(certificate.raw)) return "the server's certificate has a malformed subject";
     if (!checksHostName || isForHost(certificate, host, trust !== null)) return null;
     const names = certificate.subjectaltname ?? subjectOf(certificate.raw);
     return `the server's certificate is for ${names}, not for ${host}; use one of its names, or turn the check off with an empty ssl.endpoint.identification.algorithm`;

@@ -101,3 +101,20 @@ test('a context holds no certificate with a malformed subject or date', () => {
     assert.equal((TlsContext.load(settings({ trust })) as TlsContext).trusted!.length, 1);
   }
 });
+
+test('the certificate of a server that is not trusted is left unread', async (t) => {
+  const { mock } = t.mock.method(tls.TLSSocket.prototype, 'getPeerCertificate');
+  const server = tls.createServer({ key: carol.key, cert: carol.certificate }, (end) => end.on('error', () => {}));
+  t.after(() => server.close());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  for (const acceptsAnyServer of [false, true]) {
+    const socket = net.connect((server.address() as net.AddressInfo).port, '127.0.0.1');
+    t.after(() => socket.destroy());
+    await once(socket, 'connect');
+    const { promise, resolve } = Promise.withResolvers<boolean>();
+    const context = TlsContext.load(settings({ acceptsAnyServer })) as TlsContext;
+    context.connect(socket, '127.0.0.1', { secured: () => resolve(true), failed: () => resolve(false) });
+    assert.equal(await promise, acceptsAnyServer);
+  }
+  assert.equal(mock.callCount(), 0);
+});
