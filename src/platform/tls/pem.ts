@@ -6,8 +6,10 @@ import { KEY_WITHOUT_CERTIFICATE, StoreError, unreadableKey, type Store } from '
 
 /** Reads certificates and private keys in PEM, in any order. */
 export function readPem(written: string): Store {
+  // Files that lack their last line break get joined without one.
+  const separated = written.replace(/(-----END [A-Z0-9 ]+-----),?/g, '$1\n');
   // An environment variable often has a backslash and an n in place of each line break.
-  const lines = written.split(/(?:\\r)?\\n|[\r\n]/);
+  const lines = separated.split(/(?:\\r)?\\n|[\r\n]/);
   const text = lines.map((line) => (isCommentedOut(line) ? line.replace(BEGIN, '') : line)).join('\n');
   const blocks = [...text.matchAll(/-----BEGIN ([A-Z0-9 ]+)-----([^]*?)-----END \1-----/g)];
   if (blocks.length < text.split(BEGIN).length - 1) throw new StoreError('it is cut off');
@@ -35,9 +37,9 @@ export function readPem(written: string): Store {
 function isCommentedOut(line: string): boolean {
   const at = line.indexOf(BEGIN);
   if (at <= 0) return false;
-  // Spaces, byte order marks and quotes do not count.
-  const before = line.slice(0, at).replace(/[^!-~]|["']/g, '');
-  // If line breaks were lost, the text can be a title or the end of another block.
+  // Spaces, byte order marks and quotes do not count. A file is read as Latin-1.
+  const before = line.slice(0, at).replace(/[\s"']|\xC2\xA0|\xEF\xBB\xBF|\xFF\xFE|\xFE\xFF/g, '');
+  // If line breaks were lost, the text can be a title.
   return line.includes('-----END ') ? /^[#;/!]+$/.test(before) : before !== '';
 }
 

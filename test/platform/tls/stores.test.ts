@@ -131,6 +131,11 @@ test('a certificate that is commented out, or marked as not for TLS, is not trus
   assert.deepEqual([`# removed: ${root}`, `\xEF\xBB\xBF#${root}`, `!${root}`].map(countWith), [1, 1, 1]);
   assert.deepEqual([`REM ${root}`, `-- ${root}`, `  "${root}"`].map(countWith), [1, 1, 2]);
   assert.equal(countWith(`# A name\n${root}`.replaceAll('\n', ' ')), 2);
+  assert.deepEqual([`удалён ${root}`, `\xEF\xBB\xBF${root}`].map(countWith), [1, 2]);
+  assert.deepEqual(
+    ['', ',', '#'].map((between) => countWith(root.trim() + between + root)),
+    [3, 3, 2],
+  );
   const marked = (tag: string, purpose: string): string => {
     const purposes = Buffer.from(`300c${tag}0a06082b060105050703${purpose}`, 'hex');
     const body = Buffer.concat([new X509Certificate(root).raw, purposes]).toString('base64');
