@@ -158,6 +158,12 @@ function attempt<Loaded>(load: () => Loaded, what: string): Loaded {
 
 /** Lets the library read the krb5.conf that KAFKA_OPTS names. Only the main thread can change the environment. */
 function adoptJavaConfiguration(): void {
-  const path = /(?:^|\s)-Djava\.security\.krb5\.conf=(\S+)/.exec(process.env['KAFKA_OPTS'] ?? '')?.[1];
-  if (path !== undefined && isMainThread) process.env['KRB5_CONFIG'] ??= path;
+  const path = javaOption('conf');
+  if (path !== undefined && isMainThread) process.env['KRB5_CONFIG'] = path;
+}
+
+/** Returns an option of Java's Kerberos from KAFKA_OPTS. As in Java, the last one counts. */
+export function javaOption(name: 'conf' | 'realm'): string | undefined {
+  const options = (process.env['KAFKA_OPTS'] ?? '').matchAll(/-Djava\.security\.krb5\.(\w+)=["']?([^\s"']+)/g);
+  return [...options].findLast(([, found]) => found === name)?.[2];
 }

@@ -12,6 +12,7 @@ import {
   GssError,
   GssLibrary,
   inBuffer,
+  javaOption,
   KERBEROS_5,
   outBuffer,
   type Handle,
@@ -49,6 +50,9 @@ export const kerberos: Kerberos = {
   },
 
   defaultRealm() {
+    // The machine may have another realm, whose users the rule DEFAULT would take for those of this one.
+    const named = javaOption('realm');
+    if (named !== undefined) return named;
     const realm = valueOf(() => {
       const name = principalName('anybody');
       const canonical: Out<Handle> = [null];
