@@ -236,11 +236,14 @@ export class PartitionLog {
 
   /**
    * Begins a leader epoch at the log end offset. The checkpoint gets it with the next flush only. That saves writing
-   * one file per partition at a start, and losing an epoch without records does no harm.
+   * one file per partition at a start, and losing an epoch without records does no harm. The exception is a log that has
+   * begun anew behind deleted records: only this epoch tells an election how recent it is.
    */
   beginLeaderEpoch(epoch: number): void {
     const { leaderEpochs, epochFile, logEndOffset } = this.#state;
+    const hasBegunAnew = leaderEpochs.size === 0 && logEndOffset > 0;
     if (leaderEpochs.assign(epoch, logEndOffset)) epochFile.changed();
+    if (hasBegunAnew) epochFile.write();
   }
 
   /**

@@ -191,7 +191,7 @@ export class FollowerPartition {
     this.#endChecks.aligned(this.leaderEpoch);
     this.#leaderHighWatermark = leaderHighWatermark;
     this.#leaderLogStart = leaderLogStart;
-    if (records.end === start) this.#followOffsets();
+    if (records.end === start) this.#takeNoRecords();
     else if (overlaps) this.#restartInBatch(memory, start, records.end, records.baseOffset);
     else this.#stage(memory, start, records.end);
     return null;
@@ -275,6 +275,14 @@ export class FollowerPartition {
   #copyAgain(leaderLogStart: number): void {
     this.#host.outdated(this);
     this.restartAt(leaderLogStart);
+  }
+
+  /** A copy of a log whose records are all deleted gets no epoch from a batch. An election needs one, so it takes the leader's. */
+  #takeNoRecords(): void {
+    const { log } = this;
+    const isEmptied = log.logEndOffset > 0 && log.logStartOffset === log.logEndOffset;
+    if (isEmptied && log.leaderEpochs.size === 0 && !this.isBehind) log.beginLeaderEpoch(this.leaderEpoch);
+    this.#followOffsets();
   }
 
   #stage(memory: BatchMemory, start: number, end: number): void {

@@ -69,6 +69,19 @@ test('an empty log takes an expired batch in which the log start and the high wa
   assert.equal(shard.follower.fetchOffset, 2);
 });
 
+test('a complete copy of a log whose records are all deleted has the epoch of its leader, also after a crash', () => {
+  const epochAfter = (highWatermark: number): number => {
+    const shard = new FollowerMachine(1);
+    shard.follower.restartAt(4);
+    shard.settle();
+    shard.take([], { highWatermark, logStartOffset: 4 });
+    shard.machine.world.runFor(1000);
+    shard.machine.crash(false);
+    return shard.machine.open().leaderEpochs.epochOf(4);
+  };
+  assert.deepEqual([4, 6].map(epochAfter), [9, -1]);
+});
+
 /** Returns a log with the offsets 0 to 3, whose second batch may be uncommitted, after it has fallen behind. */
 function behindWithOpenEnd(): FollowerMachine {
   const shard = new FollowerMachine(1);
