@@ -62,10 +62,14 @@ export class FetchSchedule {
   find(topicId: Uuid, partition: number): FollowedPartition | null {
     const followed = this.#session.find(topicId, partition);
     if (followed?.hasEndMoved === false) return followed;
-    // The leader states a new high watermark or log start only once in a session, unless it is told to forget the
-    // partition. Without partitions, no request tells it.
-    if (followed !== undefined || this.#session.isEmpty) this.#session.lost();
+    // The leader repeats the offsets of a partition that it was told to forget. Without partitions, no request tells it.
+    if (followed !== undefined || this.#session.isEmpty) this.offsetsDropped();
     return null;
+  }
+
+  /** A follower has not taken the high watermark and log start of a response. The leader states them only once in a session. */
+  offsetsDropped(): void {
+    this.#session.lost();
   }
 
   /** True while no partition is followed, whether it is fetched or waits for something. */

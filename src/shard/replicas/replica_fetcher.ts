@@ -227,12 +227,17 @@ export class ReplicaFetcher {
     if (verdict.kind === 'retry') return this.#retry(followed, follower, verdict.why, nowMs);
     this.#schedule.pause(followed, nowMs);
     if (verdict.kind === 'ask') return this.#questions.add(followed);
-    if (verdict.kind === 'truncate') return follower.truncateTo(verdict.offset);
+    if (verdict.kind === 'truncate') {
+      this.#schedule.offsetsDropped();
+      return follower.truncateTo(verdict.offset);
+    }
     const { image, quota } = this.#options;
     quota.charge(image.topicById(followed.topicId), followed.partition, response.records?.length ?? 0, nowMs);
     const problem = this.#append(followed, follower, response);
     if (problem !== null) this.#retry(followed, follower, problem, nowMs);
     else if (!follower.isBusy) this.settled(followed, follower);
+    // The follower cuts its log instead of taking the response.
+    else if (!follower.usesMemory) this.#schedule.offsetsDropped();
   }
 
   #append(followed: FollowedPartition, follower: FollowerPartition, response: PartitionResponse): string | null {

@@ -33,6 +33,25 @@ test('KIP-101: records that the new leader does not have are replaced by its own
   assert.equal(shard.replica.follower!.lastFetchedEpoch, 2);
 });
 
+test('a truncation begins a new session, in which the leader states its high watermark and log start again', () => {
+  // With the later log start, the follower cuts its log a second time.
+  const newSessions = [0, 2].map((logStartOffset) => {
+    const shard = new FollowingShard();
+    const { leader, machine } = shard;
+    leader.batches = [batchAt(0, 1), batchAt(2, 1)];
+    shard.catchUp();
+    shard.follow(2);
+    machine.world.runFor(5000);
+    const before = leader.requests.length;
+    leader.batches.pop();
+    leader.highWatermark = 2;
+    leader.logStartOffset = logStartOffset;
+    machine.world.runFor(5000);
+    return leader.requests.slice(before).filter(({ sessionEpoch }) => sessionEpoch === 0).length;
+  });
+  assert.deepEqual(newSessions, [1, 2]);
+});
+
 test('a follower begins anew if the leader has deleted what it lacks', () => {
   const shard = new FollowingShard();
   const { leader } = shard;
