@@ -45,10 +45,10 @@ export interface EvacuationRules {
   readonly isStaying: (brokerId: number) => boolean;
   /** Whether the operator has told a broker to leave. */
   readonly isLeaving: (brokerId: number) => boolean;
-  /** Whether the operator has called a leaving broker lost, with `--accept-data-loss`. */
-  readonly isLost: (brokerId: number) => boolean;
+  /** Whether the operator has called a leaving broker lost, with `--accept-data-loss`, since the partition last had a leader. */
+  readonly isLost: (brokerId: number, partition: PartitionOfTopic) => boolean;
   /** Whether the operator accepts the loss of a partition's records. Asked once for each `last copy`. */
-  readonly isGivenUp: (topic: TopicImage, partition: number) => boolean;
+  readonly isGivenUp: (partition: PartitionOfTopic) => boolean;
 }
 
 /** Partitions that are copied at the same time. The others wait, so that the copies do not slow down the clients. */
@@ -165,8 +165,8 @@ class EvacuationPlan {
     const down = staying.filter((id) => !isActive(this.#cluster.brokers.get(id)));
     if (down.length > 0) return this.#hold('no leader', topic.name, partition, down);
     if (staying.length > 0) return this.#hold('offline copy', topic.name, partition, staying);
-    if (!isGivenUp(topic, partition)) return this.#hold('last copy', topic.name, partition, []);
-    const awaited = absent.filter((id) => !isLost(id));
+    if (!isGivenUp(lost)) return this.#hold('last copy', topic.name, partition, []);
+    const awaited = absent.filter((id) => !isLost(id, lost));
     if (awaited.length > 0) return this.#hold('other copy', topic.name, partition, awaited);
     if (this.#uncopied >= UNCOPIED_MAX) return;
     if (replicas.some((id) => this.#hasWorkingReplica(id, lost))) append(this.#elections, topic.name, partition);

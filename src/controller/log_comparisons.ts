@@ -10,6 +10,7 @@ import { lastInSync, NO_LEADER, safeReplicas } from './election_candidates.ts';
 import { LogSurvey, type AskBroker, type SurveyedPartition } from './log_survey.ts';
 import { chooseLeader, type ReplicaLog } from './longest_log.ts';
 import { PartitionChanges } from './partition_changes.ts';
+import { isUsable } from './replica_placer.ts';
 
 export interface LogComparisonsOptions {
   readonly decider: Decider;
@@ -128,7 +129,7 @@ export class LogComparisons {
 
   /**
    * Returns the living replica with the longest log, as far as the brokers have answered, or `NO_LEADER`. Returns null
-   * while one of the `awaited` replicas still has time to answer.
+   * while one of the `awaited` replicas still has time to answer, or its log is offline.
    */
   bestReplicaOf(partition: PartitionOfTopic, awaited: readonly number[]): number | null {
     const known = this.#comparisons.get(keyOf(partition));
@@ -215,7 +216,10 @@ export class LogComparisons {
     if (isBestGone || time === 'after-return') comparison.waitEndMs = Infinity;
     if (time === 'after-wait') comparison.waitEndMs = Math.min(comparison.waitEndMs, nowMs + electionWaitMs);
     comparison.best = leader;
-    comparison.heard = state.replicas.filter((id, at) => logs[at] !== 'asked' && changes.mayLead(state, id));
+    // An offline log may be repaired, unless its broker leaves, which has then cordoned its directories.
+    comparison.heard = state.replicas.filter((id, at) =>
+      logs[at] === 'absent' ? changes.mayLead(state, id) && !isUsable(cluster.brokers.get(id)) : logs[at] !== 'asked',
+    );
     if (time === 'now' || (time === 'after-wait' && nowMs >= comparison.waitEndMs)) {
       elections.add(missing.length === 0 ? 'all-compared' : 'some-compared', partition, missing);
       return changes.plan(partition, { election: 'unclean', best: leader })?.record ?? null;

@@ -379,19 +379,21 @@ for (const elr of [0, 1]) {
       deepEqual([asked.leader, allowed.leader], [2, 2]);
     });
 
-    test('the unclean election for a node that leaves waits for the answers of the living brokers', () => {
-      const cluster = new Outage(elr);
-      cluster.killInTurn(1, 2, 3);
-      cluster.restart(1, { endOffset: 50 });
-      cluster.restart(2, 'failed');
-      const request = { electionType: 1, topicPartitions: null, timeoutMs: PATIENT_ELECTION_MS };
-      for (const leader of [-1, 2]) {
-        cluster.answer((response) => cluster.controller.requests.partitions.electLeaders(request, response));
-        equal(cluster.leader, leader);
-        cluster.controller.brokerLogs.of.set(2, {});
-        cluster.wait(3);
-      }
-    });
+    for (const log of ['failed', 'offline'] as const) {
+      test(`the unclean election for a node that leaves waits for the log of a living broker: ${log}`, () => {
+        const cluster = new Outage(elr);
+        cluster.killInTurn(1, 2, 3);
+        cluster.restart(1, { endOffset: 50 });
+        cluster.restart(2, log);
+        const request = { electionType: 1, topicPartitions: null, timeoutMs: PATIENT_ELECTION_MS };
+        for (const leader of [-1, 2]) {
+          cluster.answer((response) => cluster.controller.requests.partitions.electLeaders(request, response));
+          equal(cluster.leader, leader);
+          cluster.controller.brokerLogs.of.set(2, {});
+          cluster.wait(3);
+        }
+      });
+    }
 
     test('a topic that allows unclean elections does not take a new, empty log by itself', () => {
       const cluster = new Outage(elr, UNCLEAN);

@@ -3,7 +3,8 @@ import type { Stalls } from '../../../base/stalls.ts';
 import type { EncodedCall } from '../../../calls/call_kind.ts';
 import { Call } from '../../../calls/table.ts';
 import type { NodeConfig } from '../../../config/node_config.ts';
-import { ImageView } from '../../../controller/cluster_view.ts';
+import { ImageView, type PartitionOfTopic } from '../../../controller/cluster_view.ts';
+import { NO_LEADER } from '../../../controller/election_candidates.ts';
 import { planEvacuation, type Evacuation, type EvacuationRules } from '../../../controller/evacuation.ts';
 import { isUsable } from '../../../controller/replica_placer.ts';
 import type { Member } from '../../../seeds/members/member.ts';
@@ -12,7 +13,6 @@ import { isActive } from '../../../metadata/cluster_image.ts';
 import { METADATA_VERSION_OF } from '../../../metadata/features.ts';
 import { metadataRecord } from '../../../metadata/metadata_record.ts';
 import type { MetadataRecord } from '../../../metadata/records.ts';
-import type { TopicImage } from '../../../metadata/topic_image.ts';
 import type { Log } from '../../../port/log.ts';
 import { MemberState } from '../../../protocol/schema/millrace/20003_topology_update.ts';
 import { formerMemberRecord } from '../../../protocol/schema/millrace/records/former_member_record.ts';
@@ -65,8 +65,8 @@ export class Decommissioning {
   readonly #described = new Map<number, { readonly text: string | null; readonly endMs: number }>();
   /** The stalls of each leaving node. */
   readonly #stalls = new Map<number, DecommissioningStalls>();
-  /** The partitions for which the operator has accepted data loss, by leaving node. */
-  readonly #givenUp = new Map<number, ReadonlySet<string>>();
+  /** By leaving node: its partitions that had no leader when the operator accepted data loss, and whether each is given up. */
+  readonly #givenUp = new Map<number, ReadonlyMap<string, boolean>>();
   #nowMs = 0;
 
   constructor(options: DecommissioningOptions) {
@@ -114,9 +114,14 @@ export class Decommissioning {
    * for the operator.
    */
   #giveUp(nodeId: number): string {
-    const keys = new Set<string>();
-    const { obstacles } = this.#evacuation(nodeId, (topic, partition) => {
-      keys.add(keyOf(topic, partition));
+    const { metadata, columns, config } = this.#options;
+    const cluster = new ImageView(metadata.image, columns, config);
+    const keys = new Map<string, boolean>();
+    cluster.visitReplicas((topic, index, replicas, leader) => {
+      if (leader === NO_LEADER && replicas.includes(nodeId)) keys.set(keyOf(cluster.partition(topic, index)!), false);
+    });
+    const { obstacles } = this.#evacuation(nodeId, (partition) => {
+      keys.set(keyOf(partition), true);
       return false;
     });
     const held = obstacles.get('last copy');
@@ -147,8 +152,8 @@ export class Decommissioning {
     return planEvacuation(new ImageView(metadata.image, columns, config), nodeId, {
       isStaying: (id) => stateOf(id) === MemberState.ACTIVE,
       isLeaving: (id) => stateOf(id) === MemberState.LEAVING,
-      isLost: (id) => this.#givenUp.has(id),
-      isGivenUp: isGivenUp ?? ((topic, partition) => givenUp?.has(keyOf(topic, partition)) === true),
+      isLost: (id, partition) => this.#givenUp.get(id)?.has(keyOf(partition)) === true,
+      isGivenUp: isGivenUp ?? ((partition) => givenUp?.get(keyOf(partition)) === true),
     });
   }
 
@@ -263,7 +268,8 @@ export class Decommissioning {
   }
 }
 
-/** Uses the topic id, so that consent to data loss does not extend to a new topic of the same name. */
-const keyOf = ({ id }: TopicImage, partition: number): string => `${id} ${partition}`;
+/** Consent to data loss must extend neither to a new topic of the same name, nor to the records of a later leader. */
+const keyOf = ({ topicId, partition, state }: PartitionOfTopic): string =>
+  `${topicId} ${partition} ${state.leaderEpoch}`;
 
 const STEP_MS = 1000;

@@ -7,6 +7,7 @@ import type { Uuid } from '../../../../src/base/uuid.ts';
 import { METADATA_VERSION, METADATA_VERSION_MAX } from '../../../../src/metadata/features.ts';
 import { metadataRecord } from '../../../../src/metadata/metadata_record.ts';
 import { featureLevelRecord } from '../../../../src/protocol/schema/metadata/feature_level_record.ts';
+import { partitionChangeRecord } from '../../../../src/protocol/schema/metadata/partition_change_record.ts';
 import { apiName } from '../../../../src/protocol/api_keys.ts';
 import { MemberState } from '../../../../src/protocol/schema/millrace/20003_topology_update.ts';
 import type { DescribeMembersResponse } from '../../../../src/protocol/schema/millrace/20004_describe_members.ts';
@@ -118,6 +119,17 @@ suite('a node that leaves', () => {
     assert.deepEqual([step()[0], stalls.size], [[], 1]);
     apply(group.image, [metadataRecord(memberRecord, 0, member(2))]);
     assert.deepEqual([step()[0], stalls.size], [[], 0], 'the node stays after all');
+  });
+
+  test('asks the operator again if the partition has had a leader since', () => {
+    const { image, decommissioning, step, register, stalls } = leavingNode(-1);
+    register(2, true);
+    decommissioning.begun(2, true);
+    for (const leader of [2, -1]) {
+      const change = metadataRecord(partitionChangeRecord, 0, { topicId: topicId(1), partitionId: 0, leader });
+      metadataFixture.apply(image, new metadataFixture.NotedChanges(), change);
+    }
+    assert.deepEqual([step()[0], [...stalls.keys()]], [[], ['leave 2 last copy']]);
   });
 
   test('is a stall when it comes no further for a minute', () => {
