@@ -31,7 +31,10 @@ export class CertificateFiles {
       const certificate = new X509Certificate(key);
       const privateKey = createPrivateKey(key);
       if (privateKey.asymmetricKeyType !== 'ec' || !certificate.checkPrivateKey(privateKey)) return null;
-      const trusted = certificatesIn(readFileSync(this.authorityPath, 'utf8')).join('');
+      const authorities = certificatesIn(readFileSync(this.authorityPath, 'utf8'));
+      // Parsing finds little damage, but each authority has signed itself.
+      if (!authorities.every((one) => one.verify(one.publicKey))) return null;
+      const trusted = authorities.join('');
       return { key, certificate: String(certificate), trusted, leftMs: certificate.validToDate.getTime() - Date.now() };
     } catch {
       return null;
