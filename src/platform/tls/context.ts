@@ -95,6 +95,11 @@ export class TlsContext {
       rejectUnauthorized: false,
       checkServerIdentity: () => undefined,
     });
+    // For `checkServerIdentity`, Node asks for the issuers too. It follows them through the trust store, and never ends if
+    // two authorities there have signed each other. Only pins need the issuers.
+    if (this.#settings.pins.length === 0) {
+      Object.assign(stream, { getPeerCertificate: stream.getPeerCertificate.bind(stream, false) });
+    }
     const failed = (error: Error): void => events.failed(describeFailure(error));
     stream.on('error', failed);
     stream.once('secureConnect', () => {

@@ -8,6 +8,7 @@ import tls from 'node:tls';
 import { createAuthority, issueCertificate } from '../../../src/platform/tls/certificates.ts';
 import { TlsContext } from '../../../src/platform/tls/context.ts';
 import { Der } from '../../../src/platform/tls/der.ts';
+import type { TlsSettings } from '../../../src/port/tls.ts';
 import { fixture, fixtureKeys, keysOf, settings } from './fixtures.ts';
 
 test('a damaged record right behind a refused certificate does not end the thread', async (t) => {
@@ -102,19 +103,23 @@ test('a context holds no certificate with a malformed subject or date', () => {
   }
 });
 
-test('the certificate of a server that is not trusted is left unread', async (t) => {
+test('of a server, no untrusted certificate is read, and no issuers, which may form a circle', async (t) => {
   const { mock } = t.mock.method(tls.TLSSocket.prototype, 'getPeerCertificate');
   const server = tls.createServer({ key: carol.key, cert: carol.certificate }, (end) => end.on('error', () => {}));
   t.after(() => server.close());
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  for (const acceptsAnyServer of [false, true]) {
+  const isAccepted = async (ofClient: TlsSettings): Promise<boolean> => {
     const socket = net.connect((server.address() as net.AddressInfo).port, '127.0.0.1');
     t.after(() => socket.destroy());
     await once(socket, 'connect');
     const { promise, resolve } = Promise.withResolvers<boolean>();
-    const context = TlsContext.load(settings({ acceptsAnyServer })) as TlsContext;
+    const context = TlsContext.load(ofClient) as TlsContext;
     context.connect(socket, '127.0.0.1', { secured: () => resolve(true), failed: () => resolve(false) });
-    assert.equal(await promise, acceptsAnyServer);
-  }
+    return promise;
+  };
+  assert.equal(await isAccepted(settings()), false);
+  assert.equal(await isAccepted(settings({ acceptsAnyServer: true })), true);
   assert.equal(mock.callCount(), 0);
+  assert.equal(await isAccepted(settings({ trust: { pemCertificates: authority.certificate } })), true);
+  assert.deepEqual(new Set(mock.calls.map(({ arguments: [withIssuers] }) => withIssuers)), new Set([false]));
 });
