@@ -113,6 +113,8 @@ export class ConnectionMoves {
       loggedIn.mechanism === '' ? null : loggedIn,
     );
     connection.software = software;
+    // A socket that was reset on its way has no address, but can still have requests. They would pass denials for their host.
+    if (connection.remoteAddress === '') connections.close(connection);
   }
 
   /**

@@ -209,3 +209,16 @@ test('a connection that acts for a user stays, because the next shard would take
   node.write(other!, MANY);
   assert.equal(node.node.host.handOvers, 1);
 });
+
+test('a connection that has lost its address on the way is closed, because ACLs could not deny its host', (t) => {
+  const node = new ProducersOfNode(2, 1);
+  const clients = connectOnAll(node, 2);
+  const { host } = node.node;
+  const takeOver = host.takeOver.bind(host);
+  const { mock } = t.mock.method(host, 'takeOver', (descriptor: number) =>
+    Object.defineProperty(takeOver(descriptor), 'remoteAddress', { value: '' }),
+  );
+  assert.throws(() => clients.forEach((client) => node.write(client, MANY)));
+  assert.equal(mock.callCount(), 1);
+  node.runUntil(() => ![...host.endpoints].some(({ remoteAddress }) => remoteAddress === ''));
+});
