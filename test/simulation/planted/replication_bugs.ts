@@ -137,7 +137,7 @@ export const replicationBugs: readonly PlantedBug[] = [
   replicationBug('answers-about-isr-ignored', 4, 'a refused proposal of an ISR is never repeated', /I17/, () =>
     replaceMethod(Followers.prototype, 'answered', () => () => {}),
   ),
-  replicationBug('unclean-elections', 15, 'any replica can be elected, although the topic forbids it', DATA, () =>
+  replicationBug('unclean-elections', 22, 'any replica can be elected, although the topic forbids it', DATA, () =>
     replaceMethod(
       ImageView.prototype,
       'topicConfig',
