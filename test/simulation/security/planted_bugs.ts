@@ -14,7 +14,7 @@ const bug = bugIn('security');
 export const securityBugs: readonly PlantedBug[] = [
   bug(
     'removed-acl-remembered',
-    0,
+    3,
     'decisions are remembered although an ACL was removed',
     /forbidden request|allowed request/,
     () =>
@@ -31,7 +31,7 @@ export const securityBugs: readonly PlantedBug[] = [
   ),
   bug(
     'snapshot-keeps-acls',
-    2,
+    5,
     'a snapshot from the leader adds ACLs, but removes none',
     /applied metadata differs/,
     () =>
@@ -67,7 +67,7 @@ export const securityBugs: readonly PlantedBug[] = [
       );
     },
   ),
-  bug('session-never-expires', 3, 'a connection is served although it has not logged in again', /expired session/, () =>
+  bug('session-never-expires', 0, 'a connection is served although it has not logged in again', /expired session/, () =>
     replaceMethod(
       ServerLogin.prototype,
       'refusal',
