@@ -88,6 +88,7 @@ export const loners = select(
   'platform/foreign_functions.',
   'platform/network.',
   'platform/tls/connections.',
+  'platform/tls/context.',
   'security/sasl/oauth/oauth_server.',
 );
 
