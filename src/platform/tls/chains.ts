@@ -7,6 +7,14 @@ export function pinOf({ publicKey }: X509Certificate): string {
   return lateCrypto().hash('sha256', publicKey.export({ format: 'der', type: 'spki' }), 'base64');
 }
 
+/** Follows the names of issuers, without checking signatures. It takes each candidate once, because they can form a circle. */
+export function chainOf(first: X509Certificate, candidates: readonly X509Certificate[]): X509Certificate[] {
+  const chain = new Set([first]);
+  // The loop also visits what it adds.
+  for (const link of chain) chain.add(candidates.find((one) => !chain.has(one) && link.checkIssued(one)) ?? link);
+  return [...chain];
+}
+
 /**
  * Returns the beginning of a chain in which each certificate is valid now, and was signed by the next. Anybody can append
  * a certificate to a chain, so only this part says something about the first one.

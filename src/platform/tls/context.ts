@@ -3,13 +3,15 @@ import type net from 'node:net';
 import type { SecureContext, SecureContextOptions, Server, TLSSocket } from 'node:tls';
 import type { TlsSettings } from '../../port/tls.ts';
 import { lateCrypto, lateTls } from '../late_modules.ts';
-import { pinOf, provenPart } from './chains.ts';
+import { chainOf, pinOf, provenPart } from './chains.ts';
 import { protocolOptions } from './cipher_suites.ts';
 import { isForHost } from './host_names.ts';
+import { leaveServerUnread, peerCertificate, peerIssuers } from './peers.ts';
+import { certificateFromDer } from './pem.ts';
 import { describeFailure, describeRejection } from './reasons.ts';
 import type { KeyEntry } from './store.ts';
 import { readKeys, readTrusted } from './stores.ts';
-import { hasReadableSubject, subjectOf } from './subject.ts';
+import { readSubject } from './subject.ts';
 
 /** One of these is called once for a handshake. After `failed`, the caller destroys the socket. */
 export interface HandshakeEvents {
@@ -91,24 +93,19 @@ export class TlsContext {
       secureContext: this.#context,
       // An address must not be sent as the name of a server (RFC 6066).
       ...(/^[\d.]+$|:/.test(host) ? {} : { servername: host }),
-      // `#serverProblem` decides, because a pin can take the place of an authority.
+      // `#checkServer` decides, because a pin can take the place of an authority.
       rejectUnauthorized: false,
       checkServerIdentity: () => undefined,
     });
-    // For `checkServerIdentity`, Node asks for the issuers too. It follows them through the trust store, and never ends if
-    // two authorities there have signed each other. Only pins need the issuers.
-    if (this.#settings.pins.length === 0) {
-      Object.assign(stream, { getPeerCertificate: stream.getPeerCertificate.bind(stream, false) });
-    }
+    leaveServerUnread(stream);
     const failed = (error: Error): void => events.failed(describeFailure(error));
     stream.on('error', failed);
     stream.once('secureConnect', () => {
-      // Node 24.0 aborts in `getPeerCertificate` if a name holds no string, so a stranger's certificate is left unread.
       const isUnchecked = this.#settings.acceptsAnyServer === true && this.#settings.pins.length === 0;
-      const problem = isUnchecked ? null : this.#serverProblem(stream, host);
-      if (problem !== null) return events.failed(problem);
+      const server = isUnchecked ? { subject: null } : this.#checkServer(stream, host);
+      if (typeof server === 'string') return events.failed(server);
       stream.off('error', failed);
-      events.secured(stream, isUnchecked ? null : subjectOf(stream.getPeerCertificate().raw));
+      events.secured(stream, server.subject);
     });
   }
 
@@ -130,11 +127,12 @@ export class TlsContext {
       if (events === undefined) return void stream.destroy();
       if (refusesClients) return events.failed('ssl.truststore.* or ssl.client.auth in the metadata is faulty');
       stream.allowHalfOpen = true;
-      const certificate = stream.getPeerX509Certificate();
-      if (certificate === undefined && clientAuth !== 'required') events.secured(stream, null);
-      else if (certificate === undefined || !stream.authorized) events.failed(describeRejection('client', stream));
-      else if (hasReadableSubject(certificate.raw)) events.secured(stream, subjectOf(certificate.raw));
-      else events.failed("the client's certificate has a malformed subject");
+      const certificate = peerCertificate(stream);
+      if (certificate === null && clientAuth !== 'required') return events.secured(stream, null);
+      if (certificate === null || !stream.authorized) return events.failed(describeRejection('client', stream));
+      const subject = readSubject(certificate);
+      if (subject === null) events.failed("the client's certificate has a malformed subject");
+      else events.secured(stream, subject);
     });
     server.on('tlsClientError', (error, stream) => {
       const reason = stream.authorizationError ? describeRejection('client', stream) : describeFailure(error);
@@ -150,29 +148,34 @@ export class TlsContext {
     return this.#handshakes.get(raw);
   }
 
-  #serverProblem(stream: TLSSocket, host: string): string | null {
+  /** Returns who the server is, or why it is refused. */
+  #checkServer(stream: TLSSocket, host: string): { subject: string } | string {
     const { pins, trust, checksHostName } = this.#settings;
     const isPinEnough = pins.length > 0 && trust === null;
-    if (!stream.authorized && !isPinEnough) {
-      const hint = trust === null ? WITHOUT_TRUST_STORE : '';
-      return describeRejection('server', stream) + hint;
+    const raw = peerCertificate(stream);
+    if (raw === null || (!stream.authorized && !isPinEnough)) {
+      return describeRejection('server', stream) + (trust === null ? WITHOUT_TRUST_STORE : '');
     }
-    if (pins.length > 0 && !provenPart(chainOf(stream)).some((certificate) => pins.includes(pinOf(certificate)))) {
-      return "the server's certificate is not valid, or does not lead to a pinned key";
+    const certificate = certificateFromDer(raw);
+    if (pins.length > 0) {
+      const roots = this.trusted ?? (stream.authorized ? publicAuthorities() : []);
+      const chain = chainOf(certificate, [...peerIssuers(stream), ...roots]);
+      if (!provenPart(chain).some((link) => pins.includes(pinOf(link)))) {
+        return "the server's certificate is not valid, or does not lead to a pinned key";
+      }
     }
-    const certificate = stream.getPeerCertificate();
-    if (!hasReadableSubject(certificate.raw)) return "the server's certificate has a malformed subject";
-    if (!checksHostName || isForHost(certificate, host, trust !== null)) return null;
-    const names = certificate.subjectaltname ?? subjectOf(certificate.raw);
+    const subject = readSubject(raw);
+    if (subject === null) return "the server's certificate has a malformed subject";
+    if (!checksHostName || isForHost(certificate, host, trust !== null)) return { subject };
+    const names = certificate.subjectAltName ?? subject;
     return `the server's certificate is for ${names}, not for ${host}; use one of its names, or turn the check off with an empty ssl.endpoint.identification.algorithm`;
   }
 }
 
-function chainOf(stream: TLSSocket): X509Certificate[] {
-  const links = new Set([stream.getPeerCertificate(true)]);
-  // The loop also visits what it adds. A root is its own issuer, and the last link of a shorter chain has none.
-  for (const link of links) if ('issuerCertificate' in link) links.add(link.issuerCertificate);
-  return [...links].filter((link) => 'raw' in link).map(({ raw }) => new (lateCrypto().X509Certificate)(raw));
+function publicAuthorities(): X509Certificate[] {
+  return lateTls()
+    .getCACertificates()
+    .map((pem) => new (lateCrypto().X509Certificate)(pem));
 }
 
 const WITHOUT_TRUST_STORE =

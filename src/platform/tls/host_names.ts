@@ -1,9 +1,11 @@
+import type { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import type { PeerCertificate } from 'node:tls';
 import type { Log } from '../../port/log.ts';
 import type { TlsSettings } from '../../port/tls.ts';
 import { lateTls } from '../late_modules.ts';
 import { readKeys } from './stores.ts';
+import { commonNamesOf } from './subject.ts';
 
 /**
  * Returns whether a certificate is for a host. Node refuses two kinds of names that Java accepts, and that containers have:
@@ -12,11 +14,17 @@ import { readKeys } from './stores.ts';
  * - a wildcard before a single label, such as `*.kafka`. It counts only with a trust store, because Java refuses it from
  *   public authorities.
  */
-export function isForHost(certificate: PeerCertificate, host: string, hasTrustStore: boolean): boolean {
+export function isForHost(
+  { raw, subjectAltName = '' }: Pick<X509Certificate, 'raw' | 'subjectAltName'>,
+  host: string,
+  hasTrustStore: boolean,
+): boolean {
+  // `toLegacyObject` can crash, as `getPeerCertificate` does (see `peers.ts`).
+  const certificate = { subject: { CN: commonNamesOf(raw) }, subjectaltname: subjectAltName } as PeerCertificate;
   if (lateTls().checkServerIdentity(host, certificate) === undefined) return true;
   if (isIP(host) !== 0) return false;
   // Node escapes the commas within a name.
-  const names = (certificate.subjectaltname ?? '').toLowerCase().split(', ');
+  const names = subjectAltName.toLowerCase().split(', ');
   const name = host.toLowerCase();
   return names.includes(`dns:${name}`) || (hasTrustStore && names.includes(`dns:${name.replace(/^[^.]+\./, '*.')}`));
 }
@@ -34,7 +42,7 @@ export function warnOfUnnamedHost(
   const keys = tls.keys !== null && tls.checksHostName ? readKeys(tls.keys) : [];
   const certificates = typeof keys === 'string' ? [] : keys.map(({ chain }) => chain[0]!);
   // Whether clients have a trust store is not known here.
-  const unfit = certificates.find((one) => !isForHost(one.toLegacyObject(), host, true));
+  const unfit = certificates.find((one) => !isForHost(one, host, true));
   if (unfit === undefined) return;
   log.warn('a certificate lacks the host that its listener advertises, so clients that check host names refuse it', {
     listener,

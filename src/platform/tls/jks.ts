@@ -1,6 +1,7 @@
 import type { KeyObject, X509Certificate } from 'node:crypto';
 import { lateCrypto } from '../late_modules.ts';
 import { Der } from './der.ts';
+import { certificateFromDer } from './pem.ts';
 import { StoreError, WRONG_KEY_PASSWORD, WRONG_STORE_PASSWORD, type Store } from './store.ts';
 
 export const JKS_MAGIC = 0xfeedfeed;
@@ -26,7 +27,7 @@ export function readJks(bytes: Buffer, password: string | null): Store {
   const skipText = (): void => void take(take(2).readUInt16BE());
   const certificate = (): X509Certificate => {
     skipText();
-    return new (lateCrypto().X509Certificate)(take(integer()));
+    return certificateFromDer(take(integer()));
   };
   if (integer() !== VERSION) throw new StoreError('it has an unknown version of JKS');
   const trusted: X509Certificate[] = [];

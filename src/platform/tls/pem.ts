@@ -1,4 +1,4 @@
-import type { KeyObject } from 'node:crypto';
+import type { KeyObject, X509Certificate } from 'node:crypto';
 import { lateCrypto } from '../late_modules.ts';
 import { Der, SEQUENCE } from './der.ts';
 import { checkKeyIterations } from './iterations.ts';
@@ -51,6 +51,11 @@ function isDistrusted(bytes: Buffer): boolean {
   return new Der(rest).children.some((list) =>
     list.tag === SEQUENCE ? !hasTls(list) : list.tag === REJECTED_PURPOSES && hasTls(list),
   );
+}
+
+/** Node must never get bare DER. It searches its input for PEM first, and would return a certificate that an extension holds. */
+export function certificateFromDer(der: Buffer): X509Certificate {
+  return new (lateCrypto().X509Certificate)(withLines('CERTIFICATE', der.toString('base64')));
 }
 
 /** Restores the lines that OpenSSL expects. A value in a properties file has spaces or nothing in their place. */

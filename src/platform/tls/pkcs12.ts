@@ -2,6 +2,7 @@ import type { KeyObject, X509Certificate } from 'node:crypto';
 import { lateCrypto } from '../late_modules.ts';
 import { Der } from './der.ts';
 import { checkIterations, checkKeyIterations, iterationsOf } from './iterations.ts';
+import { certificateFromDer } from './pem.ts';
 import { decrypt, hasValidMac } from './pkcs12_ciphers.ts';
 import { KEY_WITHOUT_CERTIFICATE, StoreError, unreadableKey, WRONG_STORE_PASSWORD } from './store.ts';
 import type { KeyEntry, Store } from './store.ts';
@@ -30,9 +31,7 @@ export function readPkcs12(bytes: Buffer, password: string | null): Store {
   // The issuers of a key's certificate are in the file to complete its chain. Java does not trust them for that.
   const isTrusted = (bag: Der): boolean =>
     keyBags.length === 0 || hasAttribute(bag, TRUSTED_BY_JAVA) || hasAttribute(bag, KEY_ID);
-  const certificates = certificateBags.map(
-    (bag) => new (lateCrypto().X509Certificate)(bag.at(1).at(0).at(1).at(0).octets),
-  );
+  const certificates = certificateBags.map((bag) => certificateFromDer(bag.at(1).at(0).at(1).at(0).octets));
   return {
     trusted: certificates.filter((_, index) => isTrusted(certificateBags[index]!)),
     keys(keyPassword) {

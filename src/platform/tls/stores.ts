@@ -6,7 +6,7 @@ import { JKS_MAGIC, readJks } from './jks.ts';
 import { readPem } from './pem.ts';
 import { readPkcs12 } from './pkcs12.ts';
 import { KEY_WITHOUT_CERTIFICATE, StoreError, type KeyEntry, type Store } from './store.ts';
-import { hasReadableSubject } from './subject.ts';
+import { readSubject } from './subject.ts';
 
 /**
  * Returns the first key of each algorithm, such as one for RSA and one for ECDSA, or why there is none. OpenSSL chooses
@@ -60,9 +60,12 @@ function readStore({ path, password }: StoreFile): Store {
   if (facts.size > STORE_BYTES_MAX) throw new StoreError('it is larger than 16 MiB');
   const bytes = readFileSync(path);
   if (bytes.length >= 4 && bytes.readUInt32BE() === JKS_MAGIC) return readJks(bytes, password);
-  if (bytes.includes('-----BEGIN ')) return readPem(bytes.toString('latin1'));
-  // Windows PowerShell redirects into UTF-16, in which every other byte of PEM is zero.
-  if (bytes.includes('-----BEGIN ', 'utf16le')) return readPem(bytes.toString('latin1').replaceAll('\0', ''));
+  // DER can hold PEM in an extension. It begins with a sequence and a long length, which no text does.
+  if (!/^308[0-4]/.test(bytes.toString('hex', 0, 2))) {
+    if (bytes.includes('-----BEGIN ')) return readPem(bytes.toString('latin1'));
+    // Windows PowerShell redirects into UTF-16, in which every other byte of PEM is zero.
+    if (bytes.includes('-----BEGIN ', 'utf16le')) return readPem(bytes.toString('latin1').replaceAll('\0', ''));
+  }
   if (bytes[0] !== SEQUENCE) throw new StoreError(`it is neither JKS nor PKCS12 nor PEM${remedyFor(bytes)}`);
   const first = new Der(bytes).at(0);
   if (first.tag === INTEGER && first.integer === PKCS12_VERSION) return readPkcs12(bytes, password);
@@ -70,8 +73,8 @@ function readStore({ path, password }: StoreFile): Store {
 }
 
 /** Checks what OpenSSL does not when it parses a certificate. */
-function isWellFormed({ raw, validFromDate, validToDate }: X509Certificate): boolean {
-  return hasReadableSubject(raw) && !Number.isNaN(validToDate.getTime() - validFromDate.getTime());
+function isWellFormed({ raw, validFrom, validTo }: X509Certificate): boolean {
+  return readSubject(raw) !== null && !Number.isNaN(Date.parse(validTo) - Date.parse(validFrom));
 }
 
 function remedyFor(bytes: Buffer): string {

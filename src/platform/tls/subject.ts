@@ -4,23 +4,36 @@ import { Der, SEQUENCE } from './der.ts';
  * Returns the subject of a certificate as Java's `X500Principal` spells it (RFC 2253), so that ACLs and mapping rules that
  * were written for Apache Kafka match. Node's own spelling has another order, other names and other escapes.
  *
- * @param certificate has passed `hasReadableSubject`, as all that `stores.ts` returns have
+ * @param certificate has passed `readSubject`, as all that `stores.ts` returns have
  */
 export function subjectOf(certificate: Buffer): string {
-  // Signature algorithm, issuer, validity and subject are the first four sequences.
-  const subject = new Der(certificate).at(0).children.filter(({ tag }) => tag === SEQUENCE)[3]!;
-  const names = subject.children.map(({ children }) => children.map(spell).join('+'));
+  const names = namesOf(certificate).map(({ children }) => children.map(spell).join('+'));
   return names.reverse().join(',');
 }
 
-/** OpenSSL accepts encodings that DER forbids, and an authority may copy the subject of a request byte for byte. */
-export function hasReadableSubject(certificate: Buffer): boolean {
+/**
+ * Works like `subjectOf`, but returns null for a malformed subject. OpenSSL accepts encodings that DER forbids, and an
+ * authority may copy the subject of a request byte for byte.
+ */
+export function readSubject(certificate: Buffer): string | null {
   try {
-    subjectOf(certificate);
-    return true;
+    return subjectOf(certificate);
   } catch {
-    return false;
+    return null;
   }
+}
+
+/** @param certificate has passed `readSubject` */
+export function commonNamesOf(certificate: Buffer): string[] {
+  return namesOf(certificate)
+    .flatMap(({ children }) => children)
+    .filter((attribute) => KEYWORDS.get(attribute.at(0).identifier) === 'CN')
+    .flatMap((attribute) => textOf(attribute.at(1)) ?? []);
+}
+
+function namesOf(certificate: Buffer): Der[] {
+  // Signature algorithm, issuer, validity and subject are the first four sequences.
+  return new Der(certificate).at(0).children.filter(({ tag }) => tag === SEQUENCE)[3]!.children;
 }
 
 function spell(attribute: Der): string {

@@ -214,11 +214,30 @@ test('a pinned key must have signed the chain, and not only be appended to it', 
   assert.equal(await seenBy('client', pinned(fixture('ec.pem').toString())), 'CN=ec,O=Acme,C=DE');
   assert.equal(await seenBy('client', pinned(fixture('middle.pem').toString())), 'CN=ec,O=Acme,C=DE');
   assert.match(await seenBy('client', settings({ pins: pinned(authority.certificate).pins })), /pinned key/);
+  const { pins } = pinned(fixture('root.pem').toString());
+  assert.equal(await seenBy('client', settings({ pins })), 'CN=ec,O=Acme,C=DE');
   const namesake = await createAuthority({ subject: 'CN=Authority', validDays: 1 });
   const signer = { key: namesake.key, certificate: authority.certificate };
   const { key, certificate } = await issueCertificate(signer, { subject: 'CN=x', hosts: ['127.0.0.1'], validDays: 1 });
   const forged = await serve(t, settings({ keys: keysOf({ key, certificate: certificate + authority.certificate }) }));
   assert.match(await forged.seenBy('client', pinned(authority.certificate)), /pinned key/);
+});
+
+test('a pinned certificate proves nothing within another one', async (t) => {
+  const keys = keysOf({ key: fixture('rsa.key').toString(), certificate: fixture('nested.pem').toString() });
+  const pins = [pinOf(new X509Certificate(fixture('ec.pem')))];
+  const { seenBy } = await serve(t, settings({ keys }));
+  assert.match(await seenBy('client', settings({ trust: null, checksHostName: false, pins })), /pinned key/);
+});
+
+test("without pins, neither of Node's faulty methods reads a peer", async (t) => {
+  const names = ['getPeerCertificate', 'getPeerX509Certificate'] as const;
+  const methods = names.map((name) => t.mock.method(tls.TLSSocket.prototype, name).mock);
+  for (const protocol of ['TLSv1.2', 'TLSv1.3'] as const) {
+    const both = { ...ofServer, clientAuth: 'required', protocols: [protocol] } as const;
+    assert.equal(await (await serve(t, both)).seenBy('server', both), 'CN=ec,O=Acme,C=DE');
+  }
+  for (const method of methods) assert.equal(method.callCount(), 0);
 });
 
 test('protocols and cipher suites have the names of Java', async (t) => {

@@ -6,6 +6,7 @@ import { Duplex } from 'node:stream';
 import { test } from 'node:test';
 import tls from 'node:tls';
 import { createAuthority, issueCertificate } from '../../../src/platform/tls/certificates.ts';
+import { pinOf } from '../../../src/platform/tls/chains.ts';
 import { TlsContext } from '../../../src/platform/tls/context.ts';
 import { Der } from '../../../src/platform/tls/der.ts';
 import type { TlsSettings } from '../../../src/port/tls.ts';
@@ -103,7 +104,7 @@ test('a context holds no certificate with a malformed subject or date', () => {
   }
 });
 
-test('of a server, no untrusted certificate is read, and no issuers, which may form a circle', async (t) => {
+test('Node is not asked for the issuers of a server, which may form a circle', async (t) => {
   const { mock } = t.mock.method(tls.TLSSocket.prototype, 'getPeerCertificate');
   const server = tls.createServer({ key: carol.key, cert: carol.certificate }, (end) => end.on('error', () => {}));
   t.after(() => server.close());
@@ -119,7 +120,8 @@ test('of a server, no untrusted certificate is read, and no issuers, which may f
   };
   assert.equal(await isAccepted(settings()), false);
   assert.equal(await isAccepted(settings({ acceptsAnyServer: true })), true);
-  assert.equal(mock.callCount(), 0);
   assert.equal(await isAccepted(settings({ trust: { pemCertificates: authority.certificate } })), true);
-  assert.deepEqual(new Set(mock.calls.map(({ arguments: [withIssuers] }) => withIssuers)), new Set([false]));
+  const pins = [pinOf(new X509Certificate(authority.certificate))];
+  assert.equal(await isAccepted(settings({ trust: { pemCertificates: authority.certificate }, pins })), true);
+  assert.equal(mock.callCount(), 0);
 });

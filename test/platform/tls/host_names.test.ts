@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
-import type { PeerCertificate } from 'node:tls';
 import { createAuthority, issueCertificate } from '../../../src/platform/tls/certificates.ts';
 import { isForHost, warnOfUnnamedHost } from '../../../src/platform/tls/host_names.ts';
-import { fileWith } from './fixtures.ts';
+import { fileWith, fixture } from './fixtures.ts';
 
-const isFor = (subjectaltname: string, host: string, hasTrustStore = true): boolean =>
-  isForHost({ subject: {}, subjectaltname } as PeerCertificate, host, hasTrustStore);
+const { raw } = new X509Certificate(fixture('ec.pem'));
+const isFor = (subjectAltName: string, host: string, hasTrustStore = true): boolean =>
+  isForHost({ raw, subjectAltName }, host, hasTrustStore);
 
 test('the names of containers are matched as in Java', () => {
   assert.ok(isFor('DNS:other, DNS:*.Kafka', 'kafka-0.kafka'));
@@ -16,6 +17,12 @@ test('the names of containers are matched as in Java', () => {
   assert.ok(!isFor('DNS:*.com', 'example.com', false));
   assert.ok(!isFor('DNS:*', 'kafka'));
   assert.ok(!isFor('DNS:127.0.0.1, DNS:*.0.0.1', '127.0.0.1'));
+});
+
+test('the common name counts only without other names', () => {
+  assert.ok(isFor('', 'ec'));
+  assert.ok(!isFor('', 'Acme'));
+  assert.ok(!isFor('DNS:other', 'ec'));
 });
 
 test('a listener warns only of a host for which a client would refuse its certificate', async (t) => {

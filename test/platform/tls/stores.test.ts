@@ -187,3 +187,7 @@ test('a store whose password takes too many iterations is refused before the fir
     assert.match(problem, /takes 6000000 iterations/, name);
   }
 });
+
+test('a certificate within a trusted certificate is not trusted', (t) => {
+  for (const name of ['nested.pem', 'nested.jks', 'nested.p12']) assert.equal(trustedIn(t, name, STORE), 'outer', name);
+});
