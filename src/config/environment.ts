@@ -1,5 +1,5 @@
 import { IMAGE_VARIABLE } from './image.ts';
-import { hasOnlyLoginOptions, namesJaasFile } from './jaas.ts';
+import { withoutLoginOptions } from './jaas.ts';
 import type { ConfigEntry } from './origin.ts';
 import { UnreadableFile, type SecretSource } from './secrets.ts';
 
@@ -31,10 +31,11 @@ export function readEnvironment(variables: Readonly<Record<string, string | unde
   const ignored: string[] = [];
   for (const variable of Object.keys(variables).sort()) {
     const text = variables[variable];
-    if (text === undefined || (variable === 'KAFKA_OPTS' && hasOnlyLoginOptions(text))) continue;
-    if (variable === IMAGE_VARIABLE || isServiceLink(variable, variables)) continue;
-    if (variable === 'KAFKA_OPTS' && namesJaasFile(text)) ignored.push('KAFKA_OPTS (except for its files for logins)');
-    else if (isScriptVariable(variable)) ignored.push(variable);
+    if (text === undefined || variable === IMAGE_VARIABLE || isServiceLink(variable, variables)) continue;
+    const unused = variable === 'KAFKA_OPTS' ? withoutLoginOptions(text) : text;
+    if (unused !== text) {
+      if (/[^\s"']/.test(unused)) ignored.push('KAFKA_OPTS (except for its JAAS file, krb5.conf and krb5.realm)');
+    } else if (isScriptVariable(variable)) ignored.push(variable);
     else if (variable.startsWith('KAFKA_') && variable.length > 6) {
       const name = keyOf(variable.slice(6));
       // Compose makes an empty variable of one that is not set. It names no file.

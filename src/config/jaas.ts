@@ -32,10 +32,9 @@ export function namesJaasFile(kafkaOpts: string): boolean {
   return kafkaOpts.search(FILE_OPTION) >= 0;
 }
 
-/** Whether `KAFKA_OPTS` names a JAAS file and has no other option than that for Kerberos, so that nothing is ignored. */
-export function hasOnlyLoginOptions(kafkaOpts: string): boolean {
-  const rest = kafkaOpts.replace(FILE_OPTION, '').replace(/-Djava\.security\.krb5\.conf=\S+/g, '');
-  return namesJaasFile(kafkaOpts) && !/[^\s"']/.test(rest);
+/** Removes the options that a node takes from `KAFKA_OPTS`: the JAAS file, and the configuration and realm of Kerberos. */
+export function withoutLoginOptions(kafkaOpts: string): string {
+  return kafkaOpts.replace(FILE_OPTION, '').replace(/-Djava\.security\.krb5\.(?:conf|realm)=\S+/g, '');
 }
 
 /** Parses a value of `sasl.jaas.config`, which is one login module. */

@@ -44,7 +44,8 @@ test('options beside the JAAS file in KAFKA_OPTS, such as the agent of the JMX e
   const logins = '-Djava.security.auth.login.config="/jaas" -Djava.security.krb5.conf=/krb5';
   const warningsOf = (KAFKA_OPTS: string) => resolveFile('', { environment: { KAFKA_OPTS } }).warnings.join();
   equal(warningsOf(logins), '');
-  match(warningsOf(`-javaagent:/jmx.jar=7071:/rules.yml ${logins}`), /ignored: KAFKA_OPTS \(except for its files/);
+  equal(warningsOf('-Djava.security.krb5.conf=/krb5 -Djava.security.krb5.realm=ACME'), '');
+  match(warningsOf(`-javaagent:/jmx.jar=7071:/rules.yml ${logins}`), /ignored: KAFKA_OPTS \(except for its JAAS/);
 });
 
 test('a node without compaction warns that compacted topics grow', () => {
