@@ -20,7 +20,10 @@ export interface HttpConfig {
   readonly isRequired: boolean;
   /** Null without `millrace.http.tls.enable`. */
   readonly tls: ListenerTls | null;
-  /** The listeners because of which a certificate is a login. Empty if none is, or if HTTP has its own configs for that. */
+  /**
+   * The listeners from which HTTP inherits logins by certificate. These logins end when one of the listeners changes whom it
+   * trusts. Empty if HTTP has no such logins, or has its own `ssl.client.auth` or trust store.
+   */
   readonly certificateListeners: readonly string[];
   /** Whether the start file shows that the cluster has authentication or an authorizer. */
   readonly isSecured: boolean;

@@ -27,14 +27,14 @@ type Position = Pick<DescribeEventsResponse, 'incarnation' | 'next'>;
 
 /**
  * Reads the events of a cluster. All nodes see the same changes, except for those of their own log directories. So one broker,
- * the witness, gives all its events, and the others only those of their directories. The broker that has run longest becomes
- * the witness, and keeps that role until it fails to answer.
+ * the reporter, gives all its events, and the others only those of their directories. The broker that has run longest becomes
+ * the reporter, and keeps that role until it fails to answer.
  */
 export class EventFollower {
   readonly #cluster: ClusterClient;
   readonly #filter: EventFilter;
   readonly #positions = new Map<number, Position>();
-  #witness = -1;
+  #reporter = -1;
 
   constructor(cluster: ClusterClient, filter: EventFilter = { kind: null, topic: null }) {
     this.#cluster = cluster;
@@ -46,13 +46,13 @@ export class EventFollower {
     const cluster = this.#cluster;
     const heads = await askEach(cluster, brokers, DESCRIBE_EVENTS, { ...this.#filter, after: 0, limit: 0 });
     const { responses } = heads;
-    const known = this.#positions.get(this.#witness);
-    if (known === undefined || known.incarnation !== responses.get(this.#witness)?.incarnation) {
-      this.#witness = [...responses].sort(([, one], [, other]) => other.uptimeMs - one.uptimeMs)[0]?.[0] ?? -1;
+    const known = this.#positions.get(this.#reporter);
+    if (known === undefined || known.incarnation !== responses.get(this.#reporter)?.incarnation) {
+      this.#reporter = [...responses].sort(([, one], [, other]) => other.uptimeMs - one.uptimeMs)[0]?.[0] ?? -1;
     }
     const read = await cluster.gather(responses.keys(), (nodeId) => this.#read(nodeId, responses.get(nodeId)!));
-    // If the witness has just failed, the next one must go on from where it was before.
-    const answers = read.answers.some(({ nodeId }) => nodeId === this.#witness) ? read.answers : [];
+    // If the reporter has just failed, the next one must go on from where it was before.
+    const answers = read.answers.some(({ nodeId }) => nodeId === this.#reporter) ? read.answers : [];
     for (const { nodeId } of answers) this.#positions.set(nodeId, responses.get(nodeId)!);
     return {
       events: answers.flatMap(({ events }) => events).sort((one, other) => one.timeMs - other.timeMs),
@@ -62,13 +62,13 @@ export class EventFollower {
   }
 
   async #read(nodeId: number, head: Position): Promise<Omit<NewEvents, 'missing'> & { readonly nodeId: number }> {
-    const isWitness = nodeId === this.#witness;
-    const kind = this.#filter.kind ?? (isWitness ? null : 'directory');
+    const isReporter = nodeId === this.#reporter;
+    const kind = this.#filter.kind ?? (isReporter ? null : 'directory');
     const position = this.#positions.get(nodeId);
     const events: ClusterEvent[] = [];
     let hasGap = false;
     let after = position?.incarnation === head.incarnation ? position.next : 0;
-    if (!isWitness && kind !== 'directory') after = head.next;
+    if (!isReporter && kind !== 'directory') after = head.next;
     while (after < head.next) {
       const body = { topic: this.#filter.topic, kind, after, limit: EVENTS_MAX };
       const page = accepted(await this.#cluster.ask(nodeId, DESCRIBE_EVENTS, body), `broker ${nodeId}`);
@@ -80,7 +80,7 @@ export class EventFollower {
           events.push({ seenBy: nodeId, ...event, epoch: event.epoch < 0 ? null : event.epoch });
         }
       }
-      hasGap ||= page.hasGap && isWitness && position !== undefined;
+      hasGap ||= page.hasGap && isReporter && position !== undefined;
       after = page.next;
     }
     return { nodeId, events, hasGap };

@@ -32,7 +32,7 @@ function twoNodes(isMillrace = true) {
   return { nodes, see, next };
 }
 
-test('each change comes once, while the witness fails between two requests and starts again', async () => {
+test('each change comes once, while the reporter fails between two requests and starts again', async () => {
   const { nodes, see, next } = twoNodes();
   see('a');
   see('disk', 'directory', [nodes[0]!]);
