@@ -81,11 +81,19 @@ export class ClusterClient implements Disposable {
    * @param names null for all topics
    */
   async metadata(names: readonly string[] | null, allowAutoTopicCreation = false): Promise<MetadataResponse> {
-    const topics = names?.map((name) => ({ name })) ?? null;
-    const response = await this.askAny(METADATA, { topics, allowAutoTopicCreation });
+    const response = await this.metadataAt(await this.anyBroker(), names, allowAutoTopicCreation);
     this.#clusterId ??= response.clusterId;
     for (const broker of response.brokers) this.learn(broker.nodeId, broker);
     return response;
+  }
+
+  /** Asks one broker for its own view. That may be outdated, so the client learns no addresses from it. */
+  metadataAt(
+    nodeId: number,
+    names: readonly string[] | null,
+    allowAutoTopicCreation = false,
+  ): Promise<MetadataResponse> {
+    return this.ask(nodeId, METADATA, { topics: names?.map((name) => ({ name })) ?? null, allowAutoTopicCreation });
   }
 
   /** Returns what a broker serves, and connects to it if necessary. */
@@ -261,7 +269,7 @@ export class ClusterClient implements Disposable {
 
 const cancelled = (): AdminError => new AdminError('unavailable', 'the request was cancelled');
 
-export const METADATA = { request: metadataRequest, response: metadataResponse };
+const METADATA = { request: metadataRequest, response: metadataResponse };
 /** Not −1, which stands for "no leader" in responses. */
 const FIRST_SERVER = -2;
 const RESPONSE_BYTES_MAX = 128 * 1024 * 1024;

@@ -4,7 +4,7 @@ import { writeTxnMarkersRequest, writeTxnMarkersResponse } from '../protocol/sch
 import { describeProducersRequest, describeProducersResponse } from '../protocol/schema/61_describe_producers.ts';
 import { accepted, AdminError } from './admin_error.ts';
 import { distinctNodes } from './brokers.ts';
-import { METADATA, type ClusterClient } from './cluster_client.ts';
+import type { ClusterClient } from './cluster_client.ts';
 import { COORDINATOR_LOGS } from './coordinators.ts';
 import { batchesOf, wholePage } from './lists.ts';
 import {
@@ -201,10 +201,9 @@ function coversEpoch({ state, producerEpoch }: Transaction, epoch: number): bool
 async function coordinators(cluster: ClusterClient, witnesses: readonly number[]): Promise<(number | null)[] | null> {
   const partitions = (await cluster.metadata([TRANSACTION_LOG])).topics.flatMap(partitionsOf);
   if (partitions.length === 0) return null;
-  const request = { topics: [{ name: TRANSACTION_LOG }], allowAutoTopicCreation: false };
   const { answers } = await cluster.gather(
     new Set(partitions.flatMap(({ leader, isr }) => (leader === null ? [] : [leader, ...isr, ...witnesses]))),
-    async (nodeId) => [nodeId, leadersIn(await cluster.ask(nodeId, METADATA, request))] as const,
+    async (nodeId) => [nodeId, leadersIn(await cluster.metadataAt(nodeId, [TRANSACTION_LOG]))] as const,
   );
   const ownViews = new Map<number | null, (number | null)[]>(answers);
   return partitions.map(({ partition, leader, isr }) =>

@@ -1,5 +1,5 @@
 import type { MetadataResponse } from '../protocol/schema/03_metadata.ts';
-import { METADATA, type ClusterClient } from './cluster_client.ts';
+import type { ClusterClient } from './cluster_client.ts';
 
 /**
  * Returns the topics of a response with the newest leaders that any of their brokers knows. A broker that is cut off from the
@@ -11,10 +11,10 @@ export async function withNewestLeaders(
 ): Promise<MetadataResponse['topics']> {
   const replicated = topics.flatMap(({ partitions }) => partitions).filter((one) => one.replicaNodes.length > 1);
   const hosts = new Set(replicated.flatMap(({ replicaNodes }) => [...replicaNodes]));
-  const request = { topics: topics.map(({ name }) => ({ name })), allowAutoTopicCreation: false };
+  const names = topics.map(({ name }) => name!);
   const { answers } = await cluster.gather(
     brokers.map(({ nodeId }) => nodeId).filter((nodeId) => hosts.has(nodeId)),
-    (nodeId) => cluster.ask(nodeId, METADATA, request),
+    (nodeId) => cluster.metadataAt(nodeId, names),
   );
   const views = Map.groupBy(
     answers.flatMap((answer) => answer.topics),

@@ -2,7 +2,7 @@ import { PartitionTally } from '../base/partition_tally.ts';
 import type { MetadataResponse } from '../protocol/schema/03_metadata.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import { accepted, AdminError } from './admin_error.ts';
-import { METADATA, type ClusterClient } from './cluster_client.ts';
+import type { ClusterClient } from './cluster_client.ts';
 import type { MissingNode } from './shapes/common.ts';
 import type { PartitionChoice } from './shapes/reassignments.ts';
 import type { TopicPartition } from './shapes/topics.ts';
@@ -52,8 +52,7 @@ export async function checkSameTopicsAt(
   ids: ReadonlyMap<string, string | undefined>,
 ): Promise<void> {
   if (ids.size === 0) return;
-  const request = { topics: Array.from(ids.keys(), (name) => ({ name })), allowAutoTopicCreation: false };
-  for (const topic of (await cluster.ask(nodeId, METADATA, request)).topics as TopicMetadata[]) {
+  for (const topic of (await cluster.metadataAt(nodeId, [...ids.keys()])).topics as TopicMetadata[]) {
     checkSameTopic(accepted(topic, `topic ${topic.name}`, 'Describe'), ids.get(topic.name));
   }
 }

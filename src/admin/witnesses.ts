@@ -2,7 +2,7 @@ import { addressText } from '../config/address.ts';
 import type { MetadataResponse } from '../protocol/schema/03_metadata.ts';
 import { AdminError, orFailure } from './admin_error.ts';
 import { DESCRIBE_CLUSTER } from './brokers.ts';
-import { METADATA, type ClusterClient } from './cluster_client.ts';
+import type { ClusterClient } from './cluster_client.ts';
 
 type Brokers = MetadataResponse['brokers'];
 
@@ -86,7 +86,7 @@ export class Witnesses {
     const sample = await this.#sample;
     if (sample === null) return brokers;
     const ids = new Set(sample.map(({ topicId }) => topicId));
-    const names = sample.map(({ name }) => ({ name }));
+    const names = sample.map(({ name }) => name!);
     const isProven = (broker: Brokers[number]): boolean => this.#proven.has(addressText(broker));
     const questions = brokers
       .filter((broker) => !isProven(broker))
@@ -98,11 +98,8 @@ export class Witnesses {
     return brokers.filter(isProven);
   }
 
-  async #topicsAt(
-    nodeId: number,
-    topics: { name: string | null }[] | null,
-  ): Promise<MetadataResponse['topics'] | null> {
-    const response = await orFailure(this.#cluster.ask(nodeId, METADATA, { topics, allowAutoTopicCreation: false }));
+  async #topicsAt(nodeId: number, names: string[] | null): Promise<MetadataResponse['topics'] | null> {
+    const response = await orFailure(this.#cluster.metadataAt(nodeId, names));
     return response instanceof AdminError ? null : response.topics;
   }
 
@@ -112,7 +109,7 @@ export class Witnesses {
     const questions = this.#brokers.map(async (broker) => {
       this.#cluster.learn(broker.nodeId, broker);
       this.#silent.add(broker.nodeId);
-      const response = await orFailure(this.#cluster.ask(broker.nodeId, METADATA, { topics: [] }));
+      const response = await orFailure(this.#cluster.metadataAt(broker.nodeId, []));
       if (response instanceof AdminError) return;
       this.#silent.delete(broker.nodeId);
       lists.set(broker.nodeId, response.brokers);

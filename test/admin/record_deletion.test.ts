@@ -7,7 +7,7 @@ test('records stay if only their leader knows that the topic was created again',
   const states = [{ partitionIndex: 0, errorCode: 0, leaderId: 1, replicaNodes: [1], isrNodes: [1] }];
   const view = (topicId: string) => () =>
     Promise.resolve({ topics: [{ name: 't', errorCode: 0, topicId, partitions: states }] });
-  const cluster = { options: {}, metadata: view('old'), ask: view('new') } as unknown as ClusterClient;
+  const cluster = { options: {}, metadata: view('old'), metadataAt: view('new') } as unknown as ClusterClient;
   const partitions = [{ partition: 0, startOffset: 0, newStartOffset: 5, endOffset: 5, error: null }];
   const done = await deleteRecords(cluster, { topic: 't', topicId: 'old', partitions, dryRun: true });
   match(String(done.partitions[0]!.error), /created again/);

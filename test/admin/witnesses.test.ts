@@ -34,9 +34,10 @@ function roundsOf(server: string, listed: number[], { isFenced = false, stranger
     learn() {},
     nameOf: () => server,
     pause: () => turn(),
-    ask(id: number) {
+    ask: () => Promise.resolve({ brokers: [{ isFenced }] }),
+    metadataAt(id: number) {
       const topics = [{ name: 'orders', topicId: strangers.includes(id) ? 'theirs' : 'ours' }];
-      if (id === SERVER) return Promise.resolve({ brokers: [{ isFenced }], topics });
+      if (id === SERVER) return Promise.resolve({ topics });
       return lists[id] ? Promise.resolve({ brokers: brokersOf(lists[id]), topics }) : new Promise(() => {});
     },
   };
