@@ -7,17 +7,21 @@ import { lateDns } from './late_modules.ts';
  * the name cannot be resolved at the moment.
  */
 export async function addressesOf(host: string): Promise<readonly string[]> {
-  if (isIPv4(host)) return [host];
-  if (isIPv6(host)) {
-    const { address } = new SocketAddress({ address: host, family: 'ipv6' });
-    return [withoutMapping(address)];
-  }
+  const literal = usualAddress(host);
+  if (literal !== null) return [literal];
   try {
     const { lookup } = await import('node:dns/promises');
     return (await lookup(host, { all: true })).map(({ address }) => address);
   } catch {
     return [];
   }
+}
+
+/** Returns an IP address in its shortest form and without a zone, or null for any other text. */
+export function usualAddress(text: string): string | null {
+  if (!isIPv6(text)) return isIPv4(text) ? text : null;
+  // In front of a zone, Node reads only 39 characters. It then throws, or returns another address.
+  return withoutMapping(new SocketAddress({ address: text.split('%')[0]!, family: 'ipv6' }).address);
 }
 
 /** Turns `::ffff:10.0.0.1`, the form in which a dual-stack socket reports an IPv4 address, into `10.0.0.1`. */

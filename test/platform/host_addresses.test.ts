@@ -12,6 +12,7 @@ test('an IP address needs no resolver, and a name that cannot be resolved has no
   deepEqual(await addressesOf('10.1.2.3'), ['10.1.2.3']);
   deepEqual(await addressesOf('0:0:0:0:0:0:0:1'), ['::1']);
   deepEqual(await addressesOf('::ffff:10.1.2.3'), ['10.1.2.3']);
+  deepEqual(await addressesOf('0000:0000:0000:0000:0000:ffff:10.1.1.123%eth0'), ['10.1.1.123']);
   deepEqual(await addressesOf('no such name'), []);
 });
 

@@ -1,8 +1,6 @@
-import { isIP, SocketAddress } from 'node:net';
-
 import { parseAddress } from '../../config/address.ts';
 import type { NodeConfig } from '../../config/node_config.ts';
-import { withoutMapping } from '../../platform/host_addresses.ts';
+import { usualAddress } from '../../platform/host_addresses.ts';
 import { hostCovers, parseNetwork } from '../../security/authorizer/hosts.ts';
 import { hostNameOf, isFixedName, isLocal } from '../access/access.ts';
 import type { Caller } from '../transport/exchange.ts';
@@ -47,11 +45,9 @@ function visitorOf({ connection: { address }, headers }: Caller, { http }: NodeC
   const last = (name: string): string => (headers[name] ?? '').toString().split(',').at(-1)!.trim();
   // Azure's Application Gateway and IIS add the port.
   const client = parseAddress(last('x-forwarded-for'))?.host ?? last('x-forwarded-for');
-  if (isIP(client) !== 0) {
-    // `::ffff:a00:1` is 10.0.0.1 too, and must not escape its denials.
-    const usual = new SocketAddress({ address: client, family: isIP(client) === 4 ? 'ipv4' : 'ipv6' }).address;
-    return { address: withoutMapping(usual), hasTls: last('x-forwarded-proto') === 'https' };
-  }
+  // `::ffff:a00:1` is 10.0.0.1 too, and must not escape its denials.
+  const usual = usualAddress(client);
+  if (usual !== null) return { address: usual, hasTls: last('x-forwarded-proto') === 'https' };
   throw new HttpError(400, `${address} is in ${PROXIES}, so it must name its client's IP address in X-Forwarded-For`);
 }
 

@@ -6,9 +6,16 @@ import { resolveNode } from '../../config/sources.ts';
 
 test('a client has one address, however the proxy spells it', () => {
   const config = resolveNode('millrace.http.api.proxies=127.0.0.2');
-  for (const client of ['10.0.0.1:5', '::FFFF:10.0.0.1', '::ffff:a00:1', '[0:0:0:0:0:ffff:a00:1]:5']) {
+  const zoned = '0000:0000:0000:0000:0000:ffff:10.10.10.123%eth0';
+  for (const client of [
+    zoned,
+    '10.10.10.123:5',
+    '::FFFF:10.10.10.123',
+    '::ffff:a0a:a7b',
+    '[0:0:0:0:0:ffff:a0a:a7b]:5',
+  ]) {
     const headers = { 'x-forwarded-for': client, 'x-forwarded-proto': 'https' };
     const caller = { connection: { address: '127.0.0.2' }, headers } as unknown as Caller;
-    equal(admitVisitor(caller, config, true).address, '10.0.0.1', client);
+    equal(admitVisitor(caller, config, true).address, '10.10.10.123', client);
   }
 });
