@@ -43,8 +43,10 @@ export async function rangesOf(
 ): Promise<ReadRange[]> {
   const ends = await offsetsAt(cluster, partitions, 'latest');
   const limits = await Promise.all(until.map((position) => offsetsOf(cluster, partitions, position, options)));
-  if (until.length === 1 && until[0] === 'end') {
-    const held = partitions.filter((_, at) => limits[0]![at]! < ends[at]!);
+  const stableEnds = limits[until.indexOf('end')];
+  if (stableEnds !== undefined) {
+    const others = [ends, ...limits].filter((limit) => limit !== stableEnds);
+    const held = partitions.filter((_, at) => others.every((limit) => stableEnds[at]! < limit[at]!));
     if (held.length > 0) options.warn?.(`an open transaction holds back the newest records of ${partitionsText(held)}`);
   }
   return partitions.map(({ topic, partition }, at) => {
