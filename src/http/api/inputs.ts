@@ -32,7 +32,11 @@ export class InputReader<Input> {
         `there is no parameter ${unknown}; this operation takes ${[...fields.keys()].join(', ') || 'none'}`,
       );
     }
-    for (const name of new Set(texts.keys())) given.set(name, valueOf(name, texts.getAll(name), fields.get(name)!));
+    for (const name of new Set(texts.keys())) {
+      const value = valueOf(name, texts.getAll(name), fields.get(name)!);
+      if ((given.get(name) ?? value) !== value) throw invalid(`${name} differs between the path and the body`);
+      given.set(name, value);
+    }
     const result = v.safeParse(this.#route.input, Object.fromEntries(given), { abortEarly: true });
     if (result.success) return result.output;
     const [issue] = result.issues;

@@ -20,6 +20,7 @@ test('parameters get the types of their schema, and bad input is named', async (
     [['GET /things/a?partitions=secret'], 400, /^(?!.*secret).*must be a number/],
     [['GET /things/a?partitions=9007199254740993'], 400, /9007199254740993/],
     [['GET /things/a?name=b'], 400, /name is given more than once/],
+    [['POST /things/a', {}, { name: 'b' }], 400, /name differs between the path and the body/],
     [['GET /things/%ff'], 400, /percent sign/],
     [['POST /things/a', {}, { dryrun: true }], 400, /no parameter dryrun; .* dryRun/],
     [['POST /things/a?dryRun=true', {}, {}], 400, /in the body/],
