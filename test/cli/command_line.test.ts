@@ -180,3 +180,19 @@ test('each row of the table has the usage that its entry defines', async () => {
     equal((await run(['--config', name, '--help'])).said, said, name);
   }
 });
+
+test('a value that covers all named topics or partitions cannot be given once for each', async () => {
+  const options = {
+    'topic records-delete': ['before-offset', 'before-time'],
+    'topic create': ['partitions', 'replication-factor'],
+    'group reset': ['to-offset', 'to-time', 'shift-by', 'to-group'],
+    consume: ['offset', 'from', 'last', 'until', 'until-offset', 'group'],
+    produce: ['key', 'partition', 'timestamp'],
+  };
+  for (const [command, names] of Object.entries(options)) {
+    for (const name of names) {
+      const option = `--${name}=${/time|from|until$/.test(name) ? '1h' : 1}`;
+      match((await run([...command.split(' '), option, option])).complained, /must be the only one/, option);
+    }
+  }
+});

@@ -21,7 +21,7 @@ export function repeated(text: string, before: readonly string[] = []): string[]
   return [...before, text];
 }
 
-/** Refuses to repeat an option that other commands let users repeat. Commander would silently keep the last value. */
+/** Refuses a second value of an option that users may expect to repeat. Commander would silently keep the last value. */
 export function single<Value>(parse: (text: string) => Value): (text: string, before?: Value) => Value {
   return (text, before) => (before === undefined ? parse(text) : mustBe('the only one; run the command once for each'));
 }

@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { AdminError } from '../../admin/admin_error.ts';
 import type { ClusterClient } from '../../admin/cluster_client.ts';
 import { alterConfigs, ownerText, type ConfigOwner } from '../../admin/configs.ts';
 import type { ConfigEntry } from '../../admin/shapes/configs.ts';
@@ -25,13 +26,21 @@ export async function changeConfigs(
   owner: ConfigOwner,
   { set = [], unset, dryRun }: ConfigOptions,
 ): Promise<Report> {
-  const facts = await alterConfigs(cluster, owner, { set: Object.fromEntries(set), unset, dryRun });
+  const facts = await alterConfigs(cluster, owner, { set: configsOf(set), unset, dryRun });
   const names = visibleText(listOf([...facts.set, ...facts.unset]));
   return {
     text: `${dryRun ? 'Would change' : 'Changed'} ${names} of ${visibleText(ownerText(owner))}.\n`,
     facts,
     warnings: facts.warnings,
   };
+}
+
+/** Throws if a config has two values. With only the last one, retention could delete what the first was to keep. */
+export function configsOf(given: readonly KeyValue[]): Record<string, string> {
+  const configs = Object.fromEntries(given);
+  const overridden = given.find(([name, value]) => configs[name] !== value);
+  if (overridden === undefined) return configs;
+  throw new AdminError('invalid', `${overridden[0]} has two values; give it once, and write a list with commas`);
 }
 
 export function configsText(configs: readonly ConfigEntry[] | null, showsDefaults = false): string {

@@ -8,7 +8,7 @@ import { mayHideTopics, partitionName } from '../../admin/partitions.ts';
 import type { ResetPlan, ResetRequest } from '../../admin/shapes/groups.ts';
 import { countText } from '../../base/figures.ts';
 import { visibleText } from '../../base/visible_text.ts';
-import { moment, numberList, wholeNumber } from '../common/argument_parsers.ts';
+import { moment, numberList, single, wholeNumber } from '../common/argument_parsers.ts';
 import { addClientOptions, type ParsedClientOptions } from '../common/client_arguments.ts';
 import { addYesOption, withCluster, type Report, type Session } from '../common/cluster_command.ts';
 import { warningText } from '../common/command_result.ts';
@@ -36,14 +36,14 @@ export function addReset(noun: Command, context: CommandContext): void {
     .description('move the offsets of a group without members, or create a group')
     .option('--to-earliest', 'to the first record')
     .option('--to-latest', 'to the end')
-    .option('--to-time <time>', 'to the first record at or after this time', moment)
-    .option('--to-offset <offset>', 'to this offset', wholeNumber(0, Number.MAX_SAFE_INTEGER))
+    .option('--to-time <time>', 'to the first record at or after this time', single(moment))
+    .option('--to-offset <offset>', 'to this offset', single(wholeNumber(0, Number.MAX_SAFE_INTEGER)))
     .option(
       '--shift-by <offsets>',
       'forward, or back if negative',
-      wholeNumber(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER),
+      single(wholeNumber(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER)),
     )
-    .option('--to-group <group>', 'to the offsets of another group')
+    .option('--to-group <group>', 'to the offsets of another group', single(String))
     .option(
       '-t, --topic <topic>',
       'a topic, or partitions as in orders:0,2; repeatable (default: all with offsets)',

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { MOMENT_FORMS, parseMoment } from '../../admin/moments.ts';
 import type { Position } from '../../admin/records/read_ranges.ts';
 import { CODEC_NAMES } from '../../admin/records/record_bytes.ts';
-import { duration, keyValues, moment, numberList, wholeNumber } from '../common/argument_parsers.ts';
+import { duration, keyValues, moment, numberList, single, wholeNumber } from '../common/argument_parsers.ts';
 import { addClientOptions } from '../common/client_arguments.ts';
 import { withCluster } from '../common/cluster_command.ts';
 import { mustBe } from '../common/commander_errors.ts';
@@ -34,7 +34,7 @@ function addProduceOptions(command: Command): Command {
   const option = command.createOption.bind(command);
   command.argument('<topic>', 'where the records go').argument('[files...]', 'what to read (default: standard input)');
   const options = [
-    option('-k, --key <key>', 'the key of every record').conflicts('keySeparator'),
+    option('-k, --key <key>', 'the key of every record').argParser(single(String)).conflicts('keySeparator'),
     option('-K, --key-separator <text>', 'each line has a key in front of this text, such as : or \\t').argParser(
       separator,
     ),
@@ -42,8 +42,8 @@ function addProduceOptions(command: Command): Command {
     option(
       '-p, --partition <number>',
       "the partition of every record (default: by key, as in Java's producer)",
-    ).argParser(wholeNumber()),
-    option('--timestamp <time>', 'the time of every record (default: now)').argParser(moment),
+    ).argParser(single(wholeNumber())),
+    option('--timestamp <time>', 'the time of every record (default: now)').argParser(single(moment)),
     option('-Z, --tombstones', 'send empty values as null'),
     option('-z, --compression <codec>', 'compress the batches').choices(CODEC_NAMES).default('none'),
     option(
@@ -74,17 +74,17 @@ function addConsumeOptions(command: Command): Command {
     option(
       '-g, --group <group>',
       'share the partitions with this group, continue at its offsets, and commit',
-    ).argParser(groupId),
+    ).argParser(single(groupId)),
     option('--from <start|end|time>', 'where to begin, such as 15m or 2026-03-01T14:30 (default: start)').argParser(
-      position,
+      single(position),
     ),
-    option('--offset <offset>', 'begin at this offset').argParser(offset).conflicts(['from', 'last', 'group']),
+    option('--offset <offset>', 'begin at this offset').argParser(single(offset)).conflicts(['from', 'last', 'group']),
     option('--last <count>', 'begin with the last records of each partition')
-      .argParser(count)
+      .argParser(single(count))
       .conflicts(['from', 'group']),
     option('-e, --exit', 'stop at the present end, instead of waiting for new records'),
-    option('--until <time>', 'print only records before this time, which is in the past').argParser(pastMoment),
-    option('--until-offset <offset>', 'stop before this offset').argParser(offset),
+    option('--until <time>', 'print only records before this time, which is in the past').argParser(single(pastMoment)),
+    option('--until-offset <offset>', 'stop before this offset').argParser(single(offset)),
     option('-n, --count <count>', 'stop after this many records').argParser(count),
     option('--uncommitted', 'also read the records of open and aborted transactions'),
     option('-f, --format <format>', "what to write for each record (default: '%v\\n')").argParser(parseFormat),

@@ -6,10 +6,10 @@ import type { CreatedTopic } from '../../admin/shapes/topics.ts';
 import { addPartitions, createTopic } from '../../admin/topics.ts';
 import { countText } from '../../base/figures.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
-import { keyValues, wholeNumber, type KeyValue } from '../common/argument_parsers.ts';
+import { keyValues, single, wholeNumber, type KeyValue } from '../common/argument_parsers.ts';
 import { addClientOptions, type ParsedClientOptions } from '../common/client_arguments.ts';
 import { addYesOption, withCluster, type Session } from '../common/cluster_command.ts';
-import { addConfigOptions, changeConfigs, type ConfigOptions } from '../common/config_command.ts';
+import { addConfigOptions, changeConfigs, configsOf, type ConfigOptions } from '../common/config_command.ts';
 import type { CommandContext } from '../common/entry.ts';
 import { addMoveOptions, moveReplicas, type MoveOptions } from '../common/move_command.ts';
 
@@ -33,8 +33,12 @@ Example:
 export function addCreate(topic: Command, context: CommandContext): void {
   addClientOptions(topic.command('create <names...>'))
     .description('create topics')
-    .option('-p, --partitions <count>', "the number of partitions (default: the cluster's)", wholeNumber(1))
-    .option('-r, --replication-factor <count>', "the replicas of each partition (default: the cluster's)", factor)
+    .option('-p, --partitions <count>', "the number of partitions (default: the cluster's)", single(wholeNumber(1)))
+    .option(
+      '-r, --replication-factor <count>',
+      "the replicas of each partition (default: the cluster's)",
+      single(factor),
+    )
     .option('-c, --config <key=value>', 'a config of the topic; may be repeated', keyValues)
     .option('--if-not-exists', 'leave a topic that exists as it is, and do not fail')
     .option('--dry-run', 'let the cluster check the request, and change nothing')
@@ -50,7 +54,7 @@ async function create(
   names: readonly string[],
   options: CreateOptions,
 ): Promise<number> {
-  const configs = Object.fromEntries(options.config ?? []);
+  const configs = configsOf(options.config ?? []);
   for (const name of new Set(names.map(checkedName))) {
     const created = await orFailure(createTopic(cluster, { ...options, name, configs }));
     if (!(created instanceof AdminError)) print({ text: createdText(created), facts: created });

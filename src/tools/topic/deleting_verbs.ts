@@ -7,7 +7,7 @@ import type { DeletedRecords, RecordDeletion } from '../../admin/shapes/topics.t
 import { deleteTopic, ordinaryTopics } from '../../admin/topics.ts';
 import { countText } from '../../base/figures.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
-import { moment, numberList, wholeNumber } from '../common/argument_parsers.ts';
+import { moment, numberList, single, wholeNumber } from '../common/argument_parsers.ts';
 import { addClientOptions, type ParsedClientOptions } from '../common/client_arguments.ts';
 import { addYesOption, withCluster } from '../common/cluster_command.ts';
 import { FAILED } from '../common/command_result.ts';
@@ -58,8 +58,8 @@ export function addRecordsDelete(noun: Command, context: CommandContext): void {
   addYesOption(addClientOptions(noun.command('records-delete <topic>')))
     .description('delete the oldest records of a topic')
     .option('-p, --partition <numbers>', 'only in these partitions, such as 0,2', numberList)
-    .option('--before-offset <offset>', 'the first offset that stays', wholeNumber(0, Number.MAX_SAFE_INTEGER))
-    .option('--before-time <time>', 'delete up to the first record at or after this time', moment)
+    .option('--before-offset <offset>', 'the first offset that stays', single(wholeNumber(0, Number.MAX_SAFE_INTEGER)))
+    .option('--before-time <time>', 'delete up to the first record at or after this time', single(moment))
     .option('--all', 'delete all records that are there now')
     .option('--dry-run', 'show what would happen, and change nothing')
     .addHelpText('after', RECORDS_HELP)

@@ -42,7 +42,7 @@ export function CreateTopic(): VNode {
           name,
           partitions,
           replicationFactor,
-          configs: Object.fromEntries(lines.map(settingIn)),
+          configs: Object.fromEntries(lines.map((line) => settingIn(line, lines))),
         } satisfies NewTopic)
       }
       done={`Created topic ${name}`}
@@ -69,10 +69,14 @@ export function CreateTopic(): VNode {
   );
 }
 
-function settingIn(line: string): [string, string] {
+function settingIn(line: string, all: readonly string[]): [string, string] {
   const at = line.indexOf('=');
   if (at < 1) throw new Error(`The setting "${line}" must have the form key=value`);
-  return [line.slice(0, at), line.slice(at + 1)];
+  const name = line.slice(0, at);
+  if (all.some((other) => other !== line && other.startsWith(`${name}=`))) {
+    throw new Error(`The setting ${name} has two values. Give it once, and write a list with commas`);
+  }
+  return [name, line.slice(at + 1)];
 }
 
 export function AddPartitions({ name, present }: { name: string; present: number }): VNode {
