@@ -1,5 +1,5 @@
 import { PartitionTally } from '../base/partition_tally.ts';
-import { hasOnlineDirectory, isActive, type BrokerImage } from '../metadata/cluster_image.ts';
+import { hasOnlineDirectory, isActive, mayDestroyRecords, type BrokerImage } from '../metadata/cluster_image.ts';
 import type { TopicImage } from '../metadata/topic_image.ts';
 import type { ElectLeadersRequest } from '../protocol/schema/43_elect_leaders.ts';
 import type { AlterPartitionReassignmentsRequest } from '../protocol/schema/45_alter_partition_reassignments.ts';
@@ -15,10 +15,18 @@ import { isUsable } from './replica_placer.ts';
  * - `other copy`: this broker's records are given up, but not those of another broker that leaves.
  * - `no leader`: it has no leader, and a broker that stays is down.
  * - `offline copy`: it has no leader, and its replica on a running broker that stays is offline.
+ * - `older node`: it is given up, but a node that cannot compare logs could cause the election of a shorter one.
  * - `no broker`: all other brokers have it already, are full or are not available.
  * - `broker down`: its move has begun, and waits for a broker that is down.
  */
-export type Obstacle = 'last copy' | 'other copy' | 'no leader' | 'offline copy' | 'no broker' | 'broker down';
+export type Obstacle =
+  | 'last copy'
+  | 'other copy'
+  | 'no leader'
+  | 'offline copy'
+  | 'older node'
+  | 'no broker'
+  | 'broker down';
 
 /** The partitions that wait for one reason. */
 interface HeldPartitions {
@@ -49,6 +57,8 @@ export interface EvacuationRules {
   readonly isLost: (brokerId: number, partition: PartitionOfTopic) => boolean;
   /** Whether the operator accepts the loss of a partition's records. Asked once for each `last copy`. */
   readonly isGivenUp: (partition: PartitionOfTopic) => boolean;
+  /** The controllers that would elect the first living replica instead of the longest. */
+  readonly olderVoters: readonly number[];
 }
 
 /** Partitions that are copied at the same time. The others wait, so that the copies do not slow down the clients. */
@@ -158,7 +168,7 @@ class EvacuationPlan {
   }
 
   #withoutLeader(topic: TopicImage, partition: number, replicas: readonly number[]): void {
-    const { isLeaving, isLost, isGivenUp } = this.#rules;
+    const { isLeaving, isLost, isGivenUp, olderVoters } = this.#rules;
     const lost = this.#cluster.partition(topic, partition)!;
     const absent = replicas.filter((id) => id !== this.#brokerId && !this.#hasWorkingReplica(id, lost));
     const staying = absent.filter((id) => !isLeaving(id));
@@ -168,8 +178,11 @@ class EvacuationPlan {
     if (!isGivenUp(lost)) return this.#hold('last copy', topic.name, partition, []);
     const awaited = absent.filter((id) => !isLost(id, lost));
     if (awaited.length > 0) return this.#hold('other copy', topic.name, partition, awaited);
+    const working = replicas.filter((id) => this.#hasWorkingReplica(id, lost));
+    const older = [...olderVoters, ...working.filter((id) => mayDestroyRecords(this.#cluster.brokers.get(id)))];
+    if (working.length > 1 && older.length > 0) return this.#hold('older node', topic.name, partition, older);
     if (this.#uncopied >= UNCOPIED_MAX) return;
-    if (replicas.some((id) => this.#hasWorkingReplica(id, lost))) append(this.#elections, topic.name, partition);
+    if (working.length > 0) append(this.#elections, topic.name, partition);
     else if (!this.#move(lost, this.#brokerId, false)) return this.#findsNoBroker(topic.name, partition, replicas);
     this.#uncopied++;
   }

@@ -44,6 +44,7 @@ const nobody: EvacuationRules = {
   isLeaving: () => false,
   isLost: () => false,
   isGivenUp: () => false,
+  olderVoters: [],
 };
 
 /** The planned replicas, by partition. */

@@ -9,7 +9,7 @@ import { planEvacuation, type Evacuation, type EvacuationRules } from '../../../
 import { isUsable } from '../../../controller/replica_placer.ts';
 import type { Member } from '../../../seeds/members/member.ts';
 import type { MembershipImage } from '../../../seeds/members/membership_image.ts';
-import { isActive } from '../../../metadata/cluster_image.ts';
+import { isActive, mayDestroyRecords } from '../../../metadata/cluster_image.ts';
 import { METADATA_VERSION_OF } from '../../../metadata/features.ts';
 import { metadataRecord } from '../../../metadata/metadata_record.ts';
 import type { MetadataRecord } from '../../../metadata/records.ts';
@@ -149,11 +149,14 @@ export class Decommissioning {
     const { metadata, columns, config, group } = this.#options;
     const stateOf = (id: number): MemberState => group.image.nodes.get(id)?.state ?? MemberState.ACTIVE;
     const givenUp = this.#givenUp.get(nodeId);
+    const { controllers, brokers } = metadata.image.cluster;
+    const voters = metadata.committedVoters?.map(({ id }) => id) ?? [...controllers.keys()];
     return planEvacuation(new ImageView(metadata.image, columns, config), nodeId, {
       isStaying: (id) => stateOf(id) === MemberState.ACTIVE,
       isLeaving: (id) => stateOf(id) === MemberState.LEAVING,
       isLost: (id, partition) => this.#givenUp.get(id)?.has(keyOf(partition)) === true,
       isGivenUp: isGivenUp ?? ((partition) => givenUp?.get(keyOf(partition)) === true),
+      olderVoters: voters.filter((id) => id !== nodeId && mayDestroyRecords(controllers.get(id) ?? brokers.get(id))),
     });
   }
 

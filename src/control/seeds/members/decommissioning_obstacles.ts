@@ -18,6 +18,8 @@ export function describeObstacles(nodeId: number, obstacles: Evacuation['obstacl
         return `no leader for ${partitions}: repair or replace the disk of ${down} and restart it, or remove it too`;
       case 'no leader':
         return `no leader for ${partitions}: start ${down}, or remove it too`;
+      case 'older node':
+        return `the logs of ${partitions} cannot be compared: upgrade ${down}, or risk a shorter one with an unclean election`;
       case 'no broker':
         return `no other broker can take ${partitions}: start one, or let a new one join`;
       case 'broker down':
@@ -45,8 +47,9 @@ export class DecommissioningStalls {
       const held = obstacles.get(obstacle);
       if (held === undefined) this.#stalls.clear(this.#keyOf(obstacle));
       else {
-        const down = held.brokerIds.size === 0 ? {} : { down: [...held.brokerIds].join() };
-        this.#stalls.report(this.#keyOf(obstacle), message, { node, ...held.tally.fields, ...down });
+        const field = obstacle === 'older node' ? 'older' : 'down';
+        const awaited = held.brokerIds.size === 0 ? {} : { [field]: [...held.brokerIds].join() };
+        this.#stalls.report(this.#keyOf(obstacle), message, { node, ...held.tally.fields, ...awaited });
       }
     }
     if (this.#left?.text !== left) this.#left = { text: left, sinceMs: nowMs };
@@ -83,6 +86,11 @@ const MESSAGES: ReadonlyMap<Obstacle, string> = new Map([
   [
     'no leader',
     'a node cannot leave, because partitions have no leader while other nodes are down; start these, or remove them too',
+  ],
+  [
+    'older node',
+    'a node cannot leave, because Apache Kafka or an older Millrace cannot compare the remaining logs of its ' +
+      'partitions; upgrade those nodes, or risk a shorter log with an unclean election',
   ],
   [
     'no broker',

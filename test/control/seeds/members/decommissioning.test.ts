@@ -21,12 +21,12 @@ import { ModelMembers } from '../../model_members.ts';
 const { topicId } = metadataFixture;
 
 /** Node 1 leads. The metadata has topic `t`, whose only replica is on broker 2, and a vote of node 2. */
-function leavingNode(leader = 2) {
+function leavingNode(leader = 2, replicas = [2]) {
   const { image, columns } = metadataFixture.imageWithColumns();
   const records = [
     metadataRecord(featureLevelRecord, 0, { name: METADATA_VERSION, featureLevel: METADATA_VERSION_MAX }),
     metadataFixture.topic('t', topicId(1)),
-    metadataFixture.partition(topicId(1), 0, 0, [2], undefined, { leader }),
+    metadataFixture.partition(topicId(1), 0, 0, replicas, topicId(9), { leader }),
   ];
   metadataFixture.apply(image, new metadataFixture.NotedChanges(), ...records);
   const registration = {
@@ -78,7 +78,7 @@ function leavingNode(leader = 2) {
     decommissioning.tick((world.nowMs += 1000));
     return [asked.splice(0), group.image.nodes.get(2)?.state];
   };
-  return { image, group, world, decommissioning, step, register, stalls };
+  return { image, group, world, decommissioning, step, register, registration, stalls };
 }
 
 suite('a node that leaves', () => {
@@ -130,6 +130,21 @@ suite('a node that leaves', () => {
       metadataFixture.apply(image, new metadataFixture.NotedChanges(), change);
     }
     assert.deepEqual([step()[0], [...stalls.keys()]], [[], ['leave 2 last copy']]);
+  });
+
+  test('waits for an older controller or broker if the election has a choice', () => {
+    const { image, world, decommissioning, step, register, registration, stalls } = leavingNode(-1, [2, 1, 3]);
+    const older = { ...registration, incarnationId: 'AAAAAAAAQACAAAAAAAAAAA' as Uuid };
+    register(2, true);
+    image.cluster.registerBroker({ ...older, brokerId: 3, fenced: false, cordonedLogDirs: null });
+    assert.match(decommissioning.begun(2, true)!, /upgrade node 3/);
+    assert.deepEqual(step()[0], []);
+    register(3);
+    image.cluster.registerController({ ...older, controllerId: 4, zkMigrationReady: false });
+    world.committedVoters = [{ id: 4 }];
+    assert.deepEqual([step()[0], [...stalls.keys()]], [[], ['leave 2 older node']]);
+    world.committedVoters = [{ id: 1 }];
+    assert.deepEqual(step()[0], ['ElectLeaders']);
   });
 
   test('is a stall when it comes no further for a minute', () => {
