@@ -10,13 +10,14 @@ import { lastInSync, NO_LEADER, safeReplicas } from './election_candidates.ts';
 import { LogSurvey, type AskBroker, type SurveyedPartition } from './log_survey.ts';
 import { chooseLeader, type ReplicaLog } from './longest_log.ts';
 import { PartitionChanges } from './partition_changes.ts';
-import { isUsable } from './replica_placer.ts';
 
 export interface LogComparisonsOptions {
   readonly decider: Decider;
   readonly config: NodeConfig;
   /** The committed registrations. A change of them is a reason to compare again. */
   readonly cluster: Pick<ClusterImage, 'brokers'>;
+  /** Whether the operator has told a broker to leave. */
+  readonly isLeaving: (brokerId: number) => boolean;
   readonly ask: AskBroker;
   /** `nextMs` has become earlier. */
   readonly wake: () => void;
@@ -216,9 +217,9 @@ export class LogComparisons {
     if (isBestGone || time === 'after-return') comparison.waitEndMs = Infinity;
     if (time === 'after-wait') comparison.waitEndMs = Math.min(comparison.waitEndMs, nowMs + electionWaitMs);
     comparison.best = leader;
-    // An offline log may be repaired, unless its broker leaves, which has then cordoned its directories.
+    // An offline log may be repaired, unless its broker leaves.
     comparison.heard = state.replicas.filter((id, at) =>
-      logs[at] === 'absent' ? changes.mayLead(state, id) && !isUsable(cluster.brokers.get(id)) : logs[at] !== 'asked',
+      logs[at] === 'absent' ? changes.mayLead(state, id) && this.#options.isLeaving(id) : logs[at] !== 'asked',
     );
     if (time === 'now' || (time === 'after-wait' && nowMs >= comparison.waitEndMs)) {
       elections.add(missing.length === 0 ? 'all-compared' : 'some-compared', partition, missing);

@@ -61,6 +61,7 @@ export class ModelController implements DecisionLog {
   /** The next append fails with this refusal. */
   failure: DecisionRejection | null = null;
   readonly #committed: MetadataRecord[];
+  readonly leaving = new Set<number>();
   readonly #decisions: Decisions;
   #appended: MetadataRecord[] = [];
 
@@ -73,7 +74,17 @@ export class ModelController implements DecisionLog {
     const { cluster } = this.reader.image;
     const { ask, stalls, log } = this.brokerLogs;
     const wake = (): void => {};
-    this.comparisons = new LogComparisons({ decider: this.#decisions, config, cluster, ask, wake, stalls, log });
+    const isLeaving = (id: number): boolean => this.leaving.has(id);
+    this.comparisons = new LogComparisons({
+      decider: this.#decisions,
+      config,
+      cluster,
+      isLeaving,
+      ask,
+      wake,
+      stalls,
+      log,
+    });
     this.requests = new BrokerRequests({
       decider: this.#decisions,
       config,

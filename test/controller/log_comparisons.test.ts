@@ -395,6 +395,22 @@ for (const elr of [0, 1]) {
       });
     }
 
+    test('that election passes over an offline log if its broker leaves, but not if it is only cordoned', () => {
+      const cluster = new Outage(elr);
+      cluster.killInTurn(1, 2, 3);
+      cluster.restart(1, { endOffset: 50 });
+      cluster.restart(2, 'offline');
+      const { logDirectories } = cluster.controller.reader.image.cluster.brokers.get(2)!;
+      cluster.beat(2, { cordonedLogDirs: [...logDirectories] });
+      const request = { electionType: 1, topicPartitions: null, timeoutMs: PATIENT_ELECTION_MS };
+      for (const leader of [-1, 1]) {
+        cluster.wait(3);
+        cluster.answer((response) => cluster.controller.requests.partitions.electLeaders(request, response));
+        equal(cluster.leader, leader);
+        cluster.controller.leaving.add(2);
+      }
+    });
+
     test('a topic that allows unclean elections does not take a new, empty log by itself', () => {
       const cluster = new Outage(elr, UNCLEAN);
       cluster.kill(1, 2, 3);

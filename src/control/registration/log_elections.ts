@@ -7,6 +7,7 @@ import type { AskBroker } from '../../controller/log_survey.ts';
 import { controlClient } from '../../client/node_clients.ts';
 import type { Peers } from '../../client/peers.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
+import { MemberState } from '../../protocol/schema/millrace/20003_topology_update.ts';
 import {
   describeLogEndsRequest,
   describeLogEndsResponse,
@@ -51,7 +52,17 @@ export class LogElections {
       responseBytesMax: RESPONSE_BYTES_MAX,
     });
     const { cluster } = metadata.image;
-    this.comparisons = new LogComparisons({ decider: metadata, config, cluster, ask: this.#ask, wake, stalls, log });
+    const isLeaving = (id: number): boolean => foundation.membershipGroup?.image.stateOf(id) === MemberState.LEAVING;
+    this.comparisons = new LogComparisons({
+      decider: metadata,
+      config,
+      cluster,
+      isLeaving,
+      ask: this.#ask,
+      wake,
+      stalls,
+      log,
+    });
     metadata.leaderLost = () => this.comparisons.lookAgain();
   }
 
