@@ -57,6 +57,9 @@ export class CertificateKeeper {
     const { token, attemptsMax, keepsTrying } = this.#config.joining!;
     const facts = readNodeFacts(this.#ports, this.#config);
     if (typeof facts === 'string') return facts;
+    if (this.authority === null && this.#files.areDamaged) {
+      log.warn(DAMAGED, { files: `${this.#files.nodePath}, ${this.#files.authorityPath}` });
+    }
     if (this.authority === null && token === null && this.#files.read() === null) return NO_MEANS;
     const mixed = facts.isFormatted && !this.#files.exist ? await plainPeersProblem(facts.controllers) : null;
     if (mixed !== null) return mixed;
@@ -175,6 +178,8 @@ const RETRY_MS_MAX = 60_000;
 const OTHER_SECRET =
   'millrace.cluster.secret has changed since the last start, so this node has another certificate authority. If that is a ' +
   "mistake, start it with the former secret. Otherwise give all nodes the new secret, and all clients what 'millrace ca show' prints.";
+const DAMAGED =
+  'a certificate file of this node is damaged or cannot be read; restore it, or start the node once with millrace.cluster.secret';
 const NO_MEANS =
   'With millrace.secure, a node that has no certificate yet needs millrace.cluster.secret. A new node can have ' +
   'millrace.join.token instead.';

@@ -24,6 +24,14 @@ export class CertificateFiles {
     return existsSync(this.nodePath);
   }
 
+  /** Whether the node has a certificate that it cannot read, or that none of its authorities has signed. */
+  get areDamaged(): boolean {
+    const present = this.read();
+    if (present === null) return this.exist;
+    const own = new X509Certificate(present.certificate);
+    return !certificatesIn(present.trusted).some(({ publicKey }) => own.verify(publicKey));
+  }
+
   /** Returns null if a file is missing, unreadable or damaged. The node then needs a new certificate. */
   read(): (NodeCredentials & { readonly leftMs: number }) | null {
     try {

@@ -19,3 +19,16 @@ test('an authority with a damaged key or name is written anew', async (t) => {
     assert.equal(files.read()?.trusted, authority.certificate);
   }
 });
+
+test('damage is noticed in both files, but a new node has none', async (t) => {
+  const authority = await createAuthority({ subject: 'CN=Authority', validDays: 9 });
+  const { key, certificate } = await issueCertificate(authority, { subject: 'CN=node', validDays: 9 });
+  const areDamaged = (own: string, trusted: string): boolean =>
+    new CertificateFiles(fileWith(t, key + own), fileWith(t, trusted)).areDamaged;
+  const flipped = Buffer.from(new X509Certificate(certificate).raw);
+  flipped[flipped.length - 1]! ^= 2;
+  assert.equal(areDamaged(certificate, authority.certificate), false);
+  assert.equal(areDamaged(String(new X509Certificate(flipped)), authority.certificate), true);
+  assert.equal(areDamaged(certificate, ''), true);
+  assert.equal(new CertificateFiles('missing', 'missing').areDamaged, false);
+});
