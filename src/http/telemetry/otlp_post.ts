@@ -1,6 +1,8 @@
 import type { IncomingMessage } from 'node:http';
+import type { TLSSocket } from 'node:tls';
 
 import type { OtlpConfig } from '../../config/telemetry_config.ts';
+import { readServerSafely } from '../../platform/tls/peers.ts';
 import type { PostOutcome } from './export_queue.ts';
 import { BYTES, fieldsOf, messagesOf, tag, VARINT } from './protobuf.ts';
 
@@ -29,6 +31,7 @@ export async function postOtlp(
         socket.destroy();
         reject(new Error('the endpoint has switched to another protocol'));
       });
+      if (url.protocol === 'https:') sent.on('socket', (socket) => readServerSafely(socket as TLSSocket));
       sent.end(body);
     });
   } catch (error) {

@@ -10,8 +10,10 @@ export function pinOf({ publicKey }: X509Certificate): string {
 /** Follows the names of issuers, without checking signatures. It takes each candidate once, because they can form a circle. */
 export function chainOf(first: X509Certificate, candidates: readonly X509Certificate[]): X509Certificate[] {
   const chain = new Set([first]);
+  // A trust store may keep the expired certificate of an authority beside its renewed one.
+  const valid = candidates.filter(isValidNow);
   // The loop also visits what it adds.
-  for (const link of chain) chain.add(candidates.find((one) => !chain.has(one) && link.checkIssued(one)) ?? link);
+  for (const link of chain) chain.add(valid.find((one) => !chain.has(one) && link.checkIssued(one)) ?? link);
   return [...chain];
 }
 

@@ -51,6 +51,7 @@ export class Der {
 
   /** An OBJECT IDENTIFIER, such as `2.5.4.3`. */
   get identifier(): string {
+    if (this.content.length > IDENTIFIER_BYTES_MAX) throw new StoreError('it is damaged');
     const arcs: bigint[] = [];
     let arc = 0n;
     for (const byte of this.content) {
@@ -67,6 +68,8 @@ export class Der {
 }
 
 export const SEQUENCE = 0x30;
+/** Real ones have a few dozen bytes. The time to read one grows with the square of its length. */
+const IDENTIFIER_BYTES_MAX = 1024;
 const CONSTRUCTED = 0x20;
 /** The tag goes on in the next byte. Nothing here needs that, and taking the byte for a length would find other parts. */
 const LONG_TAG = 0x1f;

@@ -1,11 +1,10 @@
 import type { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
-import type { PeerCertificate } from 'node:tls';
 import type { Log } from '../../port/log.ts';
 import type { TlsSettings } from '../../port/tls.ts';
 import { lateTls } from '../late_modules.ts';
+import { hostNamesOf } from './peers.ts';
 import { readKeys } from './stores.ts';
-import { commonNamesOf } from './subject.ts';
 
 /**
  * Returns whether a certificate is for a host. Node refuses two kinds of names that Java accepts, and that containers have:
@@ -19,9 +18,7 @@ export function isForHost(
   host: string,
   hasTrustStore: boolean,
 ): boolean {
-  // `toLegacyObject` can crash, as `getPeerCertificate` does (see `peers.ts`).
-  const certificate = { subject: { CN: commonNamesOf(raw) }, subjectaltname: subjectAltName } as PeerCertificate;
-  if (lateTls().checkServerIdentity(host, certificate) === undefined) return true;
+  if (lateTls().checkServerIdentity(host, hostNamesOf({ raw, subjectAltName })) === undefined) return true;
   if (isIP(host) !== 0) return false;
   // Node escapes the commas within a name.
   const names = subjectAltName.toLowerCase().split(', ');

@@ -6,8 +6,10 @@
  * - `getPeerX509Certificate` leaks 5 KB for each issuer that the peer has sent, in Node 24.21 and older.
  */
 import type { X509Certificate } from 'node:crypto';
-import type { TLSSocket } from 'node:tls';
+import type { PeerCertificate, TLSSocket } from 'node:tls';
 import { Der, SEQUENCE } from './der.ts';
+import { certificateFromDer } from './pem.ts';
+import { commonNamesOf, readSubject } from './subject.ts';
 
 /** Returns the peer's own certificate in DER, or null if it has shown none. */
 export function peerCertificate(stream: TLSSocket): Buffer | null {
@@ -30,6 +32,20 @@ export function peerIssuers(stream: TLSSocket): X509Certificate[] {
 /** Keeps Node's client from calling `getPeerCertificate`, which it needs only for its check of the host name. */
 export function leaveServerUnread(stream: TLSSocket): void {
   Object.assign(stream, { getPeerCertificate: () => ({}) });
+}
+
+/** Lets Node's HTTPS client check the host name without `getPeerCertificate`. A malformed subject fits no host. */
+export function readServerSafely(stream: TLSSocket): void {
+  const getPeerCertificate = (): Partial<PeerCertificate> => {
+    const raw = peerCertificate(stream);
+    return raw === null || readSubject(raw) === null ? {} : hostNamesOf(certificateFromDer(raw));
+  };
+  Object.assign(stream, { getPeerCertificate });
+}
+
+/** Returns what `checkServerIdentity` reads. `toLegacyObject` can crash, as `getPeerCertificate` does. */
+export function hostNamesOf({ raw, subjectAltName }: Pick<X509Certificate, 'raw' | 'subjectAltName'>): PeerCertificate {
+  return { subject: { CN: commonNamesOf(raw) }, subjectaltname: subjectAltName } as PeerCertificate;
 }
 
 /** The tag of the field `peer [3]` in OpenSSL's encoding of a session. */

@@ -1,7 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { TLSSocket } from 'node:tls';
 
 import { visibleText } from '../../base/visible_text.ts';
 import { addressText, isEveryAddress, isLoopback, parseAddress } from '../../config/address.ts';
+import { readServerSafely } from '../../platform/tls/peers.ts';
 import type { Output } from '../common/output.ts';
 
 export interface CheckOptions {
@@ -72,7 +74,7 @@ async function ask(url: URL): Promise<Answer> {
   };
   const query = new URL(url);
   query.searchParams.set('format', 'json');
-  get(query, { signal, rejectUnauthorized, agent: false }, (response) => {
+  const sent = get(query, { signal, rejectUnauthorized, agent: false }, (response) => {
     let body = '';
     const finish = (): void => resolve(answerOf(response.statusCode, body, url));
     response.setEncoding('utf8').on('error', failed).on('end', finish);
@@ -82,6 +84,7 @@ async function ask(url: URL): Promise<Answer> {
       response.destroy();
     });
   }).on('error', failed);
+  if (url.protocol === 'https:') sent.on('socket', (socket) => readServerSafely(socket as TLSSocket));
   return promise;
 }
 

@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict';
-import { sign, X509Certificate } from 'node:crypto';
+import { createPrivateKey, sign, X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
+import https from 'node:https';
 import net from 'node:net';
 import { Duplex } from 'node:stream';
 import { test } from 'node:test';
 import tls from 'node:tls';
+import { postOtlp } from '../../../src/http/telemetry/otlp_post.ts';
 import { createAuthority, issueCertificate } from '../../../src/platform/tls/certificates.ts';
-import { pinOf } from '../../../src/platform/tls/chains.ts';
+import { chainOf, pinOf } from '../../../src/platform/tls/chains.ts';
 import { TlsContext } from '../../../src/platform/tls/context.ts';
 import { Der } from '../../../src/platform/tls/der.ts';
 import type { TlsSettings } from '../../../src/port/tls.ts';
@@ -123,5 +125,36 @@ test('Node is not asked for the issuers of a server, which may form a circle', a
   assert.equal(await isAccepted(settings({ trust: { pemCertificates: authority.certificate } })), true);
   const pins = [pinOf(new X509Certificate(authority.certificate))];
   assert.equal(await isAccepted(settings({ trust: { pemCertificates: authority.certificate }, pins })), true);
+  assert.equal(mock.callCount(), 0);
+});
+
+test('a chain takes the renewed certificate of an authority, wherever the expired one stands', async () => {
+  const request = { subject: 'CN=Authority', validDays: -1, validFrom: new Date(0) };
+  const former = await createAuthority(request, createPrivateKey(authority.key));
+  const [own, expired, renewed] = [carol, former, authority].map(({ certificate }) => new X509Certificate(certificate));
+  assert.equal(chainOf(own!, [expired!, renewed!])[1], renewed);
+});
+
+test('a huge object identifier is not spelled out', () => {
+  const encoded = Buffer.concat([Buffer.of(6, 0x82, 4, 1), Buffer.alloc(1024, 0x81), Buffer.of(1)]);
+  assert.throws(() => new Der(encoded).identifier, /damaged/);
+});
+
+test("the host of an OTLP endpoint is checked without Node's faulty method", async (t) => {
+  const { mock } = t.mock.method(tls.TLSSocket.prototype, 'getPeerCertificate');
+  https.globalAgent.options.ca = authority.certificate;
+  t.after(() => delete https.globalAgent.options.ca);
+  const other = await issueCertificate(authority, { subject: 'CN=other', hosts: ['other'], validDays: 9 });
+  for (const [key, cert, why] of [
+    [carol.key, carol.certificate, /^$/],
+    [other.key, other.certificate, /does not match/],
+    [carol.key, oddSubjects[0], /does not match/],
+    [fixture('ec.key'), fixture('ec.pem'), /unable to verify/],
+  ] as const) {
+    await using server = https.createServer({ key, cert }, (_, response) => response.end());
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const endpoint = `https://127.0.0.1:${(server.address() as net.AddressInfo).port}`;
+    assert.match((await postOtlp({ endpoint, headers: {}, timeoutMs: 60_000 }, 'traces', Buffer.of())).why, why);
+  }
   assert.equal(mock.callCount(), 0);
 });
