@@ -4,6 +4,7 @@ import type { Kernels } from '../../port/kernels.ts';
 import { sizeOf } from '../../protocol/record_batch.ts';
 import { batchLastOffset, hasRightCrc, headerBytesMax, isPlausibleHeader } from '../batch_header.ts';
 import { LogFailure } from '../log_failure.ts';
+import type { SourceSegment } from './segment_groups.ts';
 
 /** Reads the whole batches of closed segments, one after the other. Blocks. */
 export class BatchReader {
@@ -21,6 +22,7 @@ export class BatchReader {
   #file: File | null = null;
   #end = 0;
   #offsetMin = 0;
+  #endOffset = 0;
   #checksCrc = false;
   #next = 0;
   #loadedFrom = 0;
@@ -37,10 +39,11 @@ export class BatchReader {
     this.view = new DataView(this.bytes.buffer);
   }
 
-  /** Starts at the beginning of a segment whose batches take `end` bytes. */
-  begin(file: File, end: number, baseOffset: number, checksCrc: boolean): void {
+  /** Starts at the beginning of a segment. */
+  begin(file: File, { bytes, baseOffset, nextOffset }: SourceSegment, checksCrc: boolean): void {
     this.#file = file;
-    this.#end = end;
+    this.#end = bytes;
+    this.#endOffset = nextOffset;
     this.#offsetMin = baseOffset;
     this.#checksCrc = checksCrc;
     this.#next = 0;
@@ -67,6 +70,7 @@ export class BatchReader {
       return this.#damaged('a batch has a wrong checksum');
     }
     this.#offsetMin = batchLastOffset(this.view, this.at) + 1;
+    if (this.#offsetMin > this.#endOffset) return this.#damaged('a batch has a wrong offset');
     this.#next += this.size;
     return true;
   }

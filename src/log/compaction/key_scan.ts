@@ -50,11 +50,12 @@ export class KeyScan {
     firstDirtyOffset: number,
     endOffset: number,
   ): number | LogFailure {
-    for (const { baseOffset, nextOffset, bytes } of segments) {
-      if (nextOffset <= firstDirtyOffset) continue;
-      const file = disk.open(segmentPath(directory, baseOffset, '.log'), 'read');
+    for (const segment of segments) {
+      if (segment.nextOffset <= firstDirtyOffset) continue;
+      const file = disk.open(segmentPath(directory, segment.baseOffset, '.log'), 'read');
       if (file instanceof DiskError) return LogFailure.ofDisk(file);
-      this.#reader.begin(file, bytes, baseOffset, false);
+      // A damaged key would replace the record of another key. The copy may not reach this batch, or find it repaired.
+      this.#reader.begin(file, segment, true);
       let damage = '';
       while (damage === '' && this.#fullAt < 0 && this.#reader.next()) damage = this.#addBatch(firstDirtyOffset);
       file.close();

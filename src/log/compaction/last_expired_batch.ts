@@ -17,11 +17,11 @@ export function lastExpiredBatch(
   segments: readonly SourceSegment[],
   nowMs: number,
 ): number {
-  for (const { baseOffset, bytes } of segments.toReversed()) {
-    const file = disk.open(segmentPath(directory, baseOffset, '.log'), 'read');
+  for (const segment of segments.toReversed()) {
+    const file = disk.open(segmentPath(directory, segment.baseOffset, '.log'), 'read');
     if (file instanceof DiskError) return -1;
     let last = -1;
-    reader.begin(file, bytes, baseOffset, false);
+    reader.begin(file, segment, false);
     while (reader.next()) {
       if (batchIsPastHorizon(reader.view, reader.at, nowMs)) last = batchLastOffset(reader.view, reader.at);
     }

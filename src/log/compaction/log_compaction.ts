@@ -264,7 +264,7 @@ class CompactionRun {
     const reader = this.#reader;
     const file = this.#ports.disk.open(segmentPath(this.#compaction.directory, segment.baseOffset, '.log'), 'read');
     if (file instanceof DiskError) return LogFailure.ofDisk(file);
-    reader.begin(file, segment.bytes, segment.baseOffset, true);
+    reader.begin(file, segment, true);
     let isChanged = false;
     let failure: LogFailure | null = null;
     while (failure === null && reader.next()) {

@@ -454,6 +454,34 @@ test('a damaged batch ends the compaction, and the log stays as it is', () => {
   assert.deepEqual([result.replaced, machine.names()], [[], before]);
 });
 
+/** A log with 60 records of different keys, except for the first two. */
+function withDistinctKeys(machine: LogMachine): PartitionLog {
+  const log = machine.open(config);
+  for (let offset = 0; offset < 60; offset++) {
+    const records = [{ offset, key: `key ${100 + Math.max(1, offset)}`, value: 'v'.repeat(200), timestamp: 1000 }];
+    append(machine, log, [encodeModelBatch({ ...plainBatch, baseOffset: offset, lastOffset: offset, records })]);
+  }
+  return log;
+}
+
+test('a damaged key replaces no record, even if the run would end before it copies that key', () => {
+  const machine = new LogMachine(1);
+  const log = withDistinctKeys(machine);
+  const path = pathOf(log.segments.find(({ nextOffset }) => nextOffset > 42)!.baseOffset);
+  machine.storage.file(path)!.flipBit(Buffer.from(machine.contents(path)).indexOf('key 142') + 5, 2);
+  const space = succeeded(machine.disk.space(directory));
+  machine.disk.space = () => ({ ...space, usableBytes: 2000 });
+  assert.throws(() => compact(machine, log, planAll(machine, log, -1)!), /wrong checksum/);
+});
+
+test('a batch whose offset has moved behind its segment ends the compaction', () => {
+  const machine = new LogMachine(1);
+  const log = withDistinctKeys(machine);
+  const { baseOffset, bytes } = log.segments[1]!;
+  machine.storage.file(pathOf(baseOffset))!.flipBit((bytes * 2) / 3 + 7, 4);
+  assert.throws(() => compact(machine, log, planAll(machine, log, -1)!), /wrong offset/);
+});
+
 const GZIP = 1;
 function pathOf(baseOffset: number): string {
   return `${directory}/${String(baseOffset).padStart(20, '0')}.log`;
