@@ -21,6 +21,7 @@ import { createSegmentFiles, markSegmentDeleted, removeEmptySegment, unlinkDelet
 import { SegmentGaps } from './segment_gaps.ts';
 import { baseOffsetOf, segmentFileName, segmentPath } from './segment_names.ts';
 import { resumeClosedSegment, resumeSegment, walkSegment } from './segment_walk.ts';
+import { storedOffsetAt } from './stored_offset.ts';
 import { TransactionIndexMarks } from './transaction_index_marks.ts';
 
 /** What the opening of a log found and did. */
@@ -370,6 +371,7 @@ export class LogOpening {
     const indexes = new SegmentIndexes();
     let hasTransaction = false;
     const visit = (scanner: BatchScanner): boolean => {
+      if (checksCrc && this.#isOffsetRaised(file, size, segment.nextOffset, next)) return false;
       if (checksCrc) return this.#recovered(scanner, segment.nextOffset);
       // No CRC is checked here, so a marker that says "commit" does not prove that nothing was aborted.
       hasTransaction ||= scanner.isOfTransaction;
@@ -524,6 +526,17 @@ export class LogOpening {
       startOffsets.push(scanner.baseOffset);
     }
     return true;
+  }
+
+  /**
+   * Returns whether the scanner's batch follows a gap, while the next batch or segment goes on as if there were none. If
+   * the log were cut only behind it, a follower would never fetch the records of that gap.
+   */
+  #isOffsetRaised(file: File, size: number, previousEnd: number, nextSegment: number): boolean {
+    const { baseOffset, lastOffset, position, bytes } = this.#scanner;
+    if (baseOffset === previousEnd || previousEnd < this.#options.recoveryPoint) return false;
+    const following = position + bytes < size ? storedOffsetAt(file, position + bytes) : nextSegment;
+    return following === previousEnd + lastOffset + 1 - baseOffset;
   }
 
   #newSegment(base: number): Segment {

@@ -175,6 +175,17 @@ test('after a clean stop, a damaged tail never cuts the log: it is refused or se
   assert.equal(opens(whole), true);
 });
 
+test('after a crash, a log ends in front of a batch whose offset is too high, and not behind it', () => {
+  for (let damaged = 1; damaged < 19; damaged++) {
+    const { machine, log, batches, nextOffsets } = written();
+    const offset = nextOffsets[damaged - 1]!;
+    const path = pathOf(log.segments.find(({ nextOffset }) => nextOffset > offset)!.baseOffset, '.log');
+    machine.restart();
+    machine.storage.file(path)!.flipBit(Buffer.from(machine.contents(path)).indexOf(batches[damaged]!) + 7, 6);
+    assert.equal(machine.open(config).logEndOffset, offset);
+  }
+});
+
 test('a log with a wrong offset in its last batch is refused, after a clean stop and after a crash', () => {
   const source = written();
   const { machine, log } = source;
