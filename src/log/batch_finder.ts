@@ -1,12 +1,13 @@
 import type { File } from '../port/disk.ts';
 import { DiskError } from '../port/disk.ts';
-import { int64At, sizeOf } from '../protocol/record_batch.ts';
+import { int64At, recordCountOf, sizeOf } from '../protocol/record_batch.ts';
 import type { IndexTailReader } from '../shared-memory/index_tail.ts';
 import { RowSnapshot } from '../shared-memory/partition_table.ts';
 import type { PartitionTable } from '../shared-memory/partition_table.ts';
 import { SegmentEntry } from '../shared-memory/segment_lists.ts';
 import type { SegmentListReader } from '../shared-memory/segment_lists.ts';
 import {
+  batchIsLegacy,
   batchLastOffset,
   batchLeaderEpoch,
   batchMaxTimestamp,
@@ -246,7 +247,10 @@ export class BatchFinder implements DiskOperation {
       if (this.#next === this.#startedAt && this.#next > 0 && baseOffset > this.#anchor) return this.#notABatch();
       const bytes = sizeOf(this.#view, at);
       const maxTimestamp = batchMaxTimestamp(this.#view, at);
-      const isWanted = lastOffset >= this.#targetOffset && maxTimestamp >= this.#targetTimestamp;
+      // If the last offset is damaged, the count still leads to the batch. The read then finds its checksum wrong.
+      const records = batchIsLegacy(this.#view, at) ? 1 : recordCountOf(this.#view, at);
+      const reachesTarget = Math.max(lastOffset, baseOffset + records - 1) >= this.#targetOffset;
+      const isWanted = reachesTarget && maxTimestamp >= this.#targetTimestamp;
       if (isWanted || this.#next + bytes > this.#targetPosition) {
         this.batchPosition = this.#next;
         this.batchBytes = bytes;

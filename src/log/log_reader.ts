@@ -2,7 +2,7 @@ import type { Clock } from '../port/clock.ts';
 import type { Disk } from '../port/disk.ts';
 import { DiskError } from '../port/disk.ts';
 import type { Kernels } from '../port/kernels.ts';
-import { baseOffsetOf, sizeOf } from '../protocol/record_batch.ts';
+import { sizeOf } from '../protocol/record_batch.ts';
 import type { IndexTailReader } from '../shared-memory/index_tail.ts';
 import { RowSnapshot } from '../shared-memory/partition_table.ts';
 import type { PartitionTable } from '../shared-memory/partition_table.ts';
@@ -78,6 +78,8 @@ export class LogReader {
   readonly #entry = new SegmentEntry();
   /** Where `#beginRead` has found `#entry` in the list of segments. */
   #entryIndex = -1;
+  /** The offset behind that segment. */
+  #entryEnd = 0;
   readonly #otherEntry = new SegmentEntry();
   readonly #rowNow = new RowSnapshot();
   readonly #end = new ReadPosition();
@@ -153,7 +155,7 @@ export class LogReader {
     const segment = this.#segments.acquire(row, this.#entry);
     if (segment instanceof DiskError) return this.#readFailed(segment, row, out);
     const got = segment.log.read(memory.bytes, at, length, from.position);
-    this.#endRead(segment, isActive, from.readEpoch, row.logEndOffset, got, length, limit, endOffset, memory, at, out);
+    this.#endRead(segment, isActive, from.readEpoch, this.#entryEnd, got, length, limit, endOffset, memory, at, out);
     this.#segments.release(segment);
     return out.status;
   }
@@ -189,7 +191,8 @@ export class LogReader {
     } else {
       next.position = end;
       next.batchBytes = 0;
-      next.offset = isActive || end < limit ? committedEnd : this.#baseOf(row, index + 1);
+      // `committedEnd` can be inside the batch that `#positionOf` has found.
+      next.offset = end < limit ? Math.min(committedEnd, this.#finder.batchBaseOffset) : this.#entryEnd;
     }
     const segment = this.#segments.acquire(row, this.#entry);
     if (segment instanceof DiskError) return null;
@@ -278,10 +281,10 @@ export class LogReader {
     }
     const isActive = this.#isActive(row, from.segmentBaseOffset);
     const { readEpoch, position } = from;
-    const { logEndOffset } = row;
+    const segmentEnd = this.#entryEnd;
     const length = Math.min(space, limit - position);
     segment.log.readLater(memory.bytes, at, length, position, (got) => {
-      this.#endRead(segment, isActive, readEpoch, logEndOffset, got, length, limit, endOffset, memory, at, out);
+      this.#endRead(segment, isActive, readEpoch, segmentEnd, got, length, limit, endOffset, memory, at, out);
       this.#segments.release(segment);
       done();
     });
@@ -418,6 +421,7 @@ export class LogReader {
     const index = row.segmentCount === 0 ? -1 : segmentLists.floor(row, from.segmentBaseOffset);
     if (index >= 0) segmentLists.read(row, index, this.#entry);
     this.#entryIndex = index;
+    this.#entryEnd = index === row.segmentCount - 1 ? row.logEndOffset : this.#baseOf(row, index + 1);
     const isThere =
       index >= 0 &&
       from.rowEpoch === row.rowEpoch &&
@@ -459,7 +463,7 @@ export class LogReader {
     segment: OpenSegment,
     isActive: boolean,
     readEpoch: number,
-    logEndOffset: number,
+    segmentEnd: number,
     got: number | DiskError,
     length: number,
     limit: number,
@@ -472,11 +476,11 @@ export class LogReader {
     const { position, segmentBaseOffset } = out.next;
     let failure: LogFailure | null = null;
     if (got instanceof DiskError) failure = LogFailure.ofDisk(got);
-    else if (got < length || !trimToBatches(memory.view, at, got, limit - position, endOffset, out)) {
+    else if (
+      got < length ||
+      !trimToBatches(segment.log, memory.view, at, got, limit - position, endOffset, segmentEnd, out)
+    ) {
       failure = new LogFailure('corrupt', segment.log.path, `no valid batches at position ${position}`);
-    } else if (out.bytes === 0 && got > 0 && baseOffsetOf(memory.view, at) >= logEndOffset) {
-      // No checksum covers the offset. A reader would wait for ever until such a batch is committed.
-      failure = new LogFailure('corrupt', segment.log.path, `the batch at position ${position} has a wrong offset`);
     } else if (!out.isPartial && !this.#checkBatches(segment, isActive, memory, at, out)) {
       failure = new LogFailure('corrupt', segment.log.path, `the batch at position ${position} has a wrong checksum`);
     }

@@ -1,32 +1,45 @@
+import type { File } from '../port/disk.ts';
 import { baseOffsetOf, LOG_OVERHEAD, sizeOf } from '../protocol/record_batch.ts';
 import { batchLastOffset, headerBytesMax, isPlausibleHeader, minimumBatchBytes } from './batch_header.ts';
 import type { ReadResult } from './read_position.ts';
+import { storedOffsetAt } from './stored_offset.ts';
 
 /**
  * Trims the result of a read to whole batches that begin below `endOffset`. The `got` bytes begin with a batch. `rest`
  * is the number of bytes from there to the end of the segment. Fills `out`; on entry, `out.next` must be the position
  * of the first byte. Returns false if the bytes are not batches.
+ *
+ * No checksum covers the offset of a batch. So it must follow the batch before it, also that of the last read, and lie
+ * in its segment, which ends at `segmentEndOffset`. A client would skip records otherwise.
  */
 export function trimToBatches(
+  file: File,
   view: DataView,
   start: number,
   got: number,
   rest: number,
   endOffset: number,
+  segmentEndOffset: number,
   out: ReadResult,
 ): boolean {
   const end = start + got;
   const { next } = out;
   let at = start;
-  let offsetMin = 0;
+  let offsetMin = next.isLookedUp ? next.segmentBaseOffset : next.offset;
+  let followsGap = false;
   out.isPartial = false;
   next.batchBytes = 0;
   while (end - at >= LOG_OVERHEAD) {
     const known = Math.min(headerBytesMax, end - at);
     const left = rest - (at - start);
+    if (baseOffsetOf(view, at) < offsetMin) return false;
     if (!isPlausibleHeader(view, at, known, left, offsetMin)) {
       // If the read has cut this header off, it says nothing. Only some of its fields can be checked.
       if (known === left || known === headerBytesMax || isRefused(view, at, known, left)) return false;
+      break;
+    }
+    if (batchLastOffset(view, at) >= segmentEndOffset) {
+      if (at === start) return false;
       break;
     }
     if (baseOffsetOf(view, at) >= endOffset) break;
@@ -35,6 +48,7 @@ export function trimToBatches(
       next.batchBytes = bytes;
       break;
     }
+    followsGap = baseOffsetOf(view, at) > next.offset;
     offsetMin = batchLastOffset(view, at) + 1;
     next.offset = offsetMin;
     at += bytes;
@@ -46,7 +60,8 @@ export function trimToBatches(
   }
   next.position += at - start;
   out.bytes = at - start;
-  return true;
+  const isNextUnseen = end - at < LOG_OVERHEAD && out.bytes < rest;
+  return !(followsGap && isNextUnseen && storedOffsetAt(file, next.position) < offsetMin);
 }
 
 /** Returns whether the known part of an incomplete header already shows that this is not a batch. */

@@ -5,6 +5,8 @@ import { ReadPosition, ReadResult, TimestampResult } from '../../src/log/read_po
 import type { ReadStatus } from '../../src/log/read_position.ts';
 import { RecentReads } from '../../src/log/read_policy.ts';
 import type { ReadPolicy } from '../../src/log/read_policy.ts';
+import { segmentPath } from '../../src/log/segment_names.ts';
+import { LAST_OFFSET_DELTA_AT } from '../../src/protocol/record_batch.ts';
 import { realCodecs } from '../platform/real_codecs.ts';
 import { inArena, makeBatch } from './batches.ts';
 import { concatenated, directory, LogMachine, readAll, readMemory } from './log_machine.ts';
@@ -278,6 +280,29 @@ test('damaged records are not returned when they are read first, nor when a read
   position.isLookedUp = false;
   assert.equal(read(position), 'found', 'what was sound before is not checked again');
   assert.equal(readFrom(damaged), 'failed');
+});
+
+test('a changed offset is found at both ends of a segment and of a read', () => {
+  const { machine, log, batches } = filled();
+  const size = batches[0]!.length;
+  for (const { baseOffset, bytes } of [log.segments[1]!, log.segments.at(-1)!]) {
+    const file = machine.storage.file(segmentPath(directory, baseOffset, '.log'))!;
+    for (let position = 0; position < bytes; position += size) {
+      for (const bit of [0, 1, 2, 3, 4, 5]) {
+        file.flipBit(position + 7, bit);
+        for (const space of [size, size + 20, 4096]) {
+          assert.throws(() => readAll(machine, machine.reader(), 0, space), /no valid batch/);
+        }
+        file.flipBit(position + 7, bit);
+      }
+    }
+  }
+});
+
+test('a reader that begins inside a batch does not skip it because its last offset is damaged', () => {
+  const { machine } = filled();
+  machine.storage.file(segmentPath(directory, 0, '.log'))!.flipBit(LAST_OFFSET_DELTA_AT + 3, 0);
+  assert.throws(() => readAll(machine, machine.reader(), 1), /wrong checksum/);
 });
 
 test('after a disk error, the next read works again', () => {

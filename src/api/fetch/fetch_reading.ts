@@ -100,11 +100,14 @@ export class FetchReading {
       request.parts++;
       host.reader.readLater(row, position, end, piece, HEADROOM, space, later, () => {
         const isWhole = later.status !== 'found' || this.#takeRead(request, plan, at, piece, later, host);
+        if (later.status === 'failed') hint.clear();
         if (later.status !== 'found') this.#readFailed(plan, at, later.status, later.failure);
         this.#continue(request, plan, isWhole ? at + 1 : at, 'found', host);
       });
       return false;
     }
+    // The hint may come from a damaged header, and would then not fit the repaired log either.
+    if (read === 'failed') hint.clear();
     if (read !== 'found') return this.#readFailed(plan, at, read, result.failure);
     return this.#takeRead(request, plan, at, piece, result, host) || this.#read(request, plan, at, host);
   }
