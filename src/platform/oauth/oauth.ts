@@ -13,12 +13,19 @@ import { checkDocument, fetchDocument, reasonOf } from './documents.ts';
 
 /** Signs and verifies with the package `jose`, which is loaded on first use. It computes in libuv's thread pool. */
 export function createOAuth(): OAuth {
-  let lateController: AbortController | undefined;
+  // Each fetch has its own signal. On Node 24.0, a shared one would grow with each call of `AbortSignal.any`.
+  const fetches = new Set<AbortController>();
+  let isClosed = false;
   const cleanups: (() => void)[] = [];
-  const controller = (): AbortController => (lateController ??= new AbortController());
   return {
     check,
-    fetch: (request, done) => settle(fetchDocument(request, controller().signal), failureOf, done),
+    fetch(request, done) {
+      const controller = new AbortController();
+      fetches.add(controller);
+      if (isClosed) controller.abort();
+      const fetched = fetchDocument(request, controller.signal).finally(() => fetches.delete(controller));
+      settle(fetched, failureOf, done);
+    },
     readKeys,
     sign(header, claims, key, done) {
       const failed = (error: unknown): OAuthFailure =>
@@ -27,7 +34,8 @@ export function createOAuth(): OAuth {
     },
     whenClosed: (cleanup) => void cleanups.push(cleanup),
     close() {
-      controller().abort();
+      isClosed = true;
+      for (const controller of fetches) controller.abort();
       for (const cleanup of cleanups.splice(0)) cleanup();
     },
   };

@@ -1,0 +1,24 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { createOAuth } from '../../src/platform/oauth/oauth.ts';
+import { OAuthFailure, type OAuth } from '../../src/port/oauth.ts';
+
+function fetchFile(oauth: OAuth): Promise<unknown> {
+  return new Promise((resolve) => oauth.fetch({ url: import.meta.url, tls: null, timeoutMs: 60_000 }, resolve));
+}
+
+test('fetches share no signal, in which Node 24.0 would keep memory for each', async (t) => {
+  const any = t.mock.method(AbortSignal, 'any');
+  const oauth = createOAuth();
+  await Promise.all([fetchFile(oauth), fetchFile(oauth)]);
+  const sources = any.mock.calls.flatMap((call) => call.arguments[0]);
+  assert.equal(new Set(sources).size, sources.length);
+});
+
+test('closing fails the current fetches and all later ones', async () => {
+  const oauth = createOAuth();
+  const current = fetchFile(oauth);
+  oauth.close();
+  assert.ok((await current) instanceof OAuthFailure);
+  assert.ok((await fetchFile(oauth)) instanceof OAuthFailure);
+});
