@@ -7,6 +7,8 @@ import type { OAuthPorts } from './oauth_ports.ts';
 
 /** Tokens with hundreds of groups have 20 kB. The limit bounds what a stranger can make a shard parse. */
 const MESSAGE_BYTES_MAX = 128 * 1024;
+/** As much as the audit log shows. */
+const KEPT_NAME_LENGTH_MAX = 256;
 const INVALID_TOKEN = '{"status":"invalid_token"}';
 
 /**
@@ -63,7 +65,9 @@ export class OAuthServerExchange implements ServerExchange {
     return { kind: 'success', token: new Uint8Array(0), identity };
   }
 
-  #refuse(user: string | null, why: string, error = INVALID_TOKEN): ServerStep {
+  #refuse(name: string | null, why: string, error = INVALID_TOKEN): ServerStep {
+    // The failure stays until the client replies. A slice of the name would keep all of it in memory, so this is a copy.
+    const user = name && name.split('', KEPT_NAME_LENGTH_MAX).join('');
     this.#failure = { kind: 'failure', user, why, message: error };
     return { kind: 'challenge', token: this.#ports.kernels.encodeText(error), failure: this.#failure };
   }

@@ -258,3 +258,9 @@ test('a key may have members that are null, and further operations, but must be 
   for (const kid of ['nulls', 'both']) assert.equal(await outcome(begin, key.token({}, { kid })), 'User:alice');
   assert.match(await outcome(begin, key.token({}, { kid: 'other' })), /no key/);
 });
+
+test('a refused login keeps only the beginning of a long name', async () => {
+  const begin = await listen(shared.listenerConfigs);
+  const step = await serverStep(begin(), message(unsigned({ sub: 'x'.repeat(90_000) })));
+  assert.equal(step.kind === 'challenge' && step.failure?.user?.length, 256);
+});
