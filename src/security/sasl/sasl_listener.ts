@@ -5,6 +5,7 @@ import type { TlsSession } from '../../port/tls.ts';
 import type { AuditLog } from '../audit_log.ts';
 import type { ServerExchange } from './mechanism.ts';
 import { serverExchanges } from './mechanisms.ts';
+import { TokenBacklog } from './token_backlog.ts';
 import type { ServerTools } from './tools.ts';
 
 export interface EnabledMechanism {
@@ -12,6 +13,7 @@ export interface EnabledMechanism {
   /** `connections.max.reauth.ms`, or Infinity. */
   readonly sessionMsMax: number;
   readonly begin: (tls: TlsSession | null) => ServerExchange;
+  readonly backlog: TokenBacklog;
 }
 
 /** What all logins on one listener of one thread share. */
@@ -31,6 +33,7 @@ export class SaslListener {
       name: mechanism.name,
       sessionMsMax: mechanism.sessionMsMax,
       begin: serverExchanges(mechanism, tools),
+      backlog: new TokenBacklog(),
     }));
     this.issuesCertificates = this.mechanisms.some((mechanism) => mechanism.name === NODE_MECHANISM);
     this.clock = tools.clock;

@@ -45,6 +45,8 @@ export class ServerLogin {
   #exchange: Exchange | null = null;
   /** Requests and tokens since the connection was opened, or since its last login was complete. */
   #requests = 0;
+  /** The size of the login's latest request. A token that waits keeps its whole frame in memory. */
+  #frameBytes = 0;
   #reauthenticatedAtMs = -Infinity;
 
   /** @param loggedIn the login that the client has completed on another thread */
@@ -85,13 +87,18 @@ export class ServerLogin {
   }
 
   /** Returns why the connection must be closed instead of serving this request, or null. Call it once for a request. */
-  refusal(apiKey: number, nowMs: number): string | null {
+  refusal(apiKey: number, nowMs: number, frameBytes: number): string | null {
     if (this.#stage === 'complete') {
       if (nowMs < this.#loggedIn!.expiresMs || apiKey === ApiKey.SaslHandshake) return null;
       return 'its SASL session has expired, and the client has not logged in again';
     }
     if (this.#stage === 'failed') return 'a request after a failed login';
     if (++this.#requests > REQUESTS_MAX) return `more than ${REQUESTS_MAX} requests without completing a login`;
+    this.#frameBytes = frameBytes;
+    // Clients try again after a closed connection, but many give up after a failed login.
+    if (this.#exchange?.mechanism.backlog.hasRoomFor(frameBytes) === false) {
+      return `too many logins with ${this.#exchange.mechanism.name} wait to be checked`;
+    }
     const expected = this.#stage === 'new' ? ApiKey.ApiVersions : ApiKey.SaslAuthenticate;
     if (apiKey === expected || apiKey === ApiKey.SaslHandshake) return null;
     if (this.#stage === 'exchange') return `${apiName(apiKey)} in the middle of a login`;
@@ -122,7 +129,9 @@ export class ServerLogin {
     if (this.#stage === 'complete') return respond(NO_EXCHANGE);
     const exchange = this.#exchange;
     assert(exchange !== null && !exchange.isBusy, 'tokens come during an exchange, one at a time');
+    const release = exchange.mechanism.backlog.add(this.#frameBytes);
     const stepped = (step: ServerStep): void => {
+      release();
       exchange.isBusy = false;
       if (this.#stage === 'exchange') return this.#take(step, exchange.mechanism, respond);
       this.#endExchange();

@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ApiKey } from '../../../src/protocol/api_keys.ts';
 import { ErrorCode } from '../../../src/protocol/errors.ts';
-import type { ServerStep } from '../../../src/security/sasl/mechanism.ts';
+import type { ServerExchange, ServerStep } from '../../../src/security/sasl/mechanism.ts';
 import { ServerLogin } from '../../../src/security/sasl/server_login.ts';
+import { TokenBacklog } from '../../../src/security/sasl/token_backlog.ts';
 import { bytesOf, LoginBench, mechanism, PLAIN_USERS, WALL_ORIGIN_MS } from './login_bench.ts';
 
 const ALICE = '\0alice\0secret';
@@ -22,7 +23,7 @@ class Client {
       step: (_: Uint8Array, done: (step: ServerStep) => void) => void (this.endStep = done),
       close: () => void this.events.push('exchange closed'),
     };
-    const scripted = { name: 'SCRIPTED', sessionMsMax, begin: () => exchange };
+    const scripted = { name: 'SCRIPTED', sessionMsMax, begin: () => exchange, backlog: new TokenBacklog() };
     Object.assign(listener, { mechanisms: [...listener.mechanisms, scripted] });
     this.login = new ServerLogin(
       listener,
@@ -60,7 +61,7 @@ class Client {
   }
 
   refusal(apiKey: number = ApiKey.Metadata): string | null {
-    return this.login.refusal(apiKey, this.bench.nowMs);
+    return this.login.refusal(apiKey, this.bench.nowMs, 0);
   }
 
   assertFailure(errorCode: ErrorCode): void {
@@ -167,4 +168,29 @@ test('an exchange whose connection closes is released once, after its step', () 
   const idle = new Client().handshake('SCRIPTED');
   idle.login.close();
   assert.deepEqual(idle.events, ['exchange closed']);
+});
+
+test('the tokens that wait for a mechanism are limited, also after their clients have left', () => {
+  const listener = new LoginBench().listener();
+  const waiting: ((step: ServerStep) => void)[] = [];
+  const step: ServerExchange['step'] = (_, done) => void waiting.push(done);
+  Object.assign(listener.mechanisms[0]!, { begin: () => ({ step }) });
+  const socket = { remoteAddress: '10.0.0.1', tls: null };
+  const countAdmitted = (name: string, clients: number, bytes: number): number => {
+    const token = new Uint8Array(bytes);
+    for (let count = 0; count < clients; count++) {
+      const login = new ServerLogin(listener, socket, { loggedIn() {}, failed() {} });
+      login.handshake(name, 1, () => {});
+      if (login.refusal(ApiKey.SaslAuthenticate, 0, bytes) !== null) return count;
+      login.authenticate(token, () => {});
+      login.close();
+    }
+    return clients;
+  };
+  for (let round = 0; round < 2; round++) {
+    assert.equal(countAdmitted('PLAIN', 100, 512 * 1024), 16);
+    assert.equal(countAdmitted('PLAIN', 10_000, 1), 8192, 'large tokens keep no small ones out');
+    assert.equal(countAdmitted('SCRAM-SHA-256', 1, 1), 1);
+    for (const done of waiting.splice(0)) done({ kind: 'challenge', token: bytesOf('') });
+  }
 });

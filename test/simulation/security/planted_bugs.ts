@@ -72,8 +72,8 @@ export const securityBugs: readonly PlantedBug[] = [
       ServerLogin.prototype,
       'refusal',
       (original) =>
-        function (this: ServerLogin, apiKey) {
-          return original.call(this, apiKey, 0);
+        function (this: ServerLogin, apiKey, _, frameBytes) {
+          return original.call(this, apiKey, 0, frameBytes);
         },
     ),
   ),

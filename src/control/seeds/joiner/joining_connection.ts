@@ -122,7 +122,7 @@ export class JoiningConnection implements SocketEvents {
     const error = readRequestHeader(body, header);
     const { apiKey, apiVersion } = header;
     const login = this.#login;
-    if (login !== null && login.refusal(apiKey, ports.clock.monotonicMs()) !== null) return false;
+    if (login !== null && login.refusal(apiKey, ports.clock.monotonicMs(), frame.length) !== null) return false;
     this.#isBusy = true;
     // A client that asks for an unknown version of ApiVersions understands version 0.
     const version = error === ErrorCode.NONE ? apiVersion : 0;
