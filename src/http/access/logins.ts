@@ -28,6 +28,7 @@ export class Logins {
   /** The address and header with which a connection has last logged in. To repeat it is no guess. */
   readonly #accepted = new WeakMap<Connection, string>();
   #authorizer: Authorizer | null = null;
+  #waitingTokens = 0;
 
   constructor(host: ServerHost) {
     const { config, clock, kernels, log } = host;
@@ -81,7 +82,11 @@ export class Logins {
     // A password is checked and charged in one event, so that guesses which arrive together cannot all pass the limit.
     let outcome: Outcome = { user: null, why: 'the header Authorization is neither Basic nor Bearer' };
     if (mechanism === 'basic') outcome = this.#credentials.ofPassword(text);
-    if (mechanism === 'bearer') outcome = await this.#credentials.ofToken(text);
+    if (mechanism === 'bearer') {
+      if (this.#waitingTokens === WAITING_TOKENS_MAX) return TOO_MANY_TOKENS;
+      this.#waitingTokens++;
+      outcome = await this.#credentials.ofToken(text).finally(() => this.#waitingTokens--);
+    }
     if ('principal' in outcome) {
       this.#accepted.set(connection, `${address} ${header}`);
       this.#guesses.succeeded(address);
@@ -127,4 +132,7 @@ export class Logins {
   }
 }
 
+/** A token that waits for its issuer keeps the whole request in memory, even if the client has left. */
+const WAITING_TOKENS_MAX = 512;
+const TOO_MANY_TOKENS: Refusal = { status: 503, why: 'too many tokens wait to be checked; try again later' };
 const NOT_LOADED: Refusal = { status: 503, why: 'the node has not loaded its users and ACLs yet', isAnonymous: true };

@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { STANDARD_AUTHORIZER } from '../../../src/config/authorizer_config.ts';
 import { Access } from '../../../src/http/access/access.ts';
 import { FAILURES_OF_ADDRESS } from '../../../src/http/access/guesses.ts';
+import { Logins } from '../../../src/http/access/logins.ts';
 import { Isolation } from '../../../src/http/api/isolation.ts';
 import type { ObservedNode } from '../../../src/http/observed_node.ts';
 import type { Caller } from '../../../src/http/transport/exchange.ts';
@@ -197,4 +198,16 @@ test('an unsigned token is no login if other machines can reach the HTTP listene
     return (await access.toPrivate(caller as Caller))?.status ?? 200;
   };
   deepEqual([await statusAt('127.0.0.1'), await statusAt('0.0.0.0')], [200, 401]);
+});
+
+test('only a limited number of requests wait for the check of their tokens', async () => {
+  const node = { image: imageWithBroker } as never;
+  const log = { info() {}, warn() {}, error() {} };
+  const logins = new Logins({ config: resolveNode(PLAIN), clock: new ManualClock(), kernels: simKernels, log, node });
+  const statusOf = async (header: string): Promise<number> => {
+    const outcome = await logins.identify(header, {} as never, '::1');
+    return 'status' in outcome ? outcome.status : 200;
+  };
+  const headers = [...Array.from({ length: 513 }, () => 'Bearer x'), `Basic ${btoa('root:root')}`];
+  deepEqual((await Promise.all(headers.map(statusOf))).slice(-3), [401, 503, 200]);
 });
