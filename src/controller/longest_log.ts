@@ -63,7 +63,8 @@ export function chooseLeader(
     .sort((one, other) => Number(other.wasInSync) - Number(one.wasInSync));
   const described = replicas.filter((replica): replica is Described => typeof replica.log !== 'string');
   const possible = described.filter((replica) => !described.some((other) => isRefutedBy(replica, other)));
-  const longest = possible.reduce<Described | null>((best, next) => (isBetter(next, best) ? next : best), null);
+  const latest = possible.filter(({ log }) => !possible.some((other) => hasLaterRecords(other.log, log)));
+  const longest = latest.reduce<Described | null>((best, next) => (isLonger(next, best) ? next : best), null);
   const missing = state.replicas.filter((_, at) => typeof logs[at] === 'string');
   const leader = longest?.id ?? NO_LEADER;
   if (logs.includes('asked')) return { leader, time: 'after-answers', missing };
@@ -147,15 +148,13 @@ function hasOwnRecords(log: ReplicaLog): boolean {
   return typeof log !== 'string' && log.endOffset > 0 && !log.isReplaced;
 }
 
-/** The leader of a later epoch had all that was committed before, so the epoch counts first. */
-function isBetter({ log }: Described, best: Described | null): boolean {
+function isLonger({ log }: Described, best: Described | null): boolean {
   if (best === null) return true;
   const { endOffset, isReplaced } = best.log;
-  if (hasLaterRecords(log, best.log)) return true;
-  if (hasLaterRecords(best.log, log)) return false;
   return log.endOffset === endOffset ? isReplaced && !log.isReplaced : log.endOffset > endOffset;
 }
 
+/** The leader of a later epoch had all that was committed before, so its records count more than any length. */
 function hasLaterRecords(log: LogEnd, other: LogEnd): boolean {
   return other.lastEpoch >= 0 && log.lastEpoch > other.lastEpoch && log.lastEpochStartOffset < log.endOffset;
 }

@@ -1,0 +1,35 @@
+import { equal } from 'node:assert/strict';
+import { test } from 'node:test';
+import fc from 'fast-check';
+import { chooseLeader } from '../../src/controller/longest_log.ts';
+import { PartitionState } from '../../src/shared-memory/partition_columns.ts';
+
+test('the order of the replicas does not decide between logs of different lengths', () => {
+  const drawn = fc.record({ lastEpoch: fc.integer({ min: -1, max: 3 }), isEmptied: fc.boolean() });
+  const property = fc.property(
+    fc.tuple(drawn, drawn, drawn),
+    fc.shuffledSubarray([0, 1, 2], { minLength: 3 }),
+    (all, order) => {
+      const logs = all.map(({ lastEpoch, isEmptied }, id) => {
+        const endOffset = 10 + id;
+        return {
+          lastEpoch,
+          lastEpochStartOffset: isEmptied ? endOffset : 0,
+          endOffset,
+          highWatermark: 0,
+          isReplaced: false,
+        };
+      });
+      const leaderOf = (replicas: number[]): number => {
+        const state = Object.assign(new PartitionState(), { replicas });
+        return chooseLeader(
+          state,
+          replicas.map((id) => logs[id]!),
+          false,
+        ).leader;
+      };
+      equal(leaderOf(order), leaderOf([0, 1, 2]));
+    },
+  );
+  fc.assert(property, { numRuns: 1000 });
+});
