@@ -14,7 +14,7 @@ export interface CheckedFollower {
 /**
  * Fetches the end of a follower's log again, to find out how much of it the leader confirms.
  *
- * A leader that was copied after a compaction takes the first remaining batch of an epoch for its start. So it believes that the
+ * The compaction of Apache Kafka or an older Millrace can remove the first batches of an epoch. A copy of that log believes that the
  * epoch before has ended later than it did, and does not object to uncommitted records there. Only its batches are proof: if two
  * logs have a batch with the same offset and epoch, they agree up to there.
  *
@@ -30,7 +30,9 @@ export class EndProbe {
   /** Epoch of the last leader that has confirmed the whole log. */
   #confirmedEpoch = -1;
   #isScanning = false;
+  /** How often the leader in `#failedEpoch` could not send the present end. */
   #failures = 0;
+  #failedEpoch = -1;
 
   constructor(follower: CheckedFollower, records: FetchedRecords) {
     this.#follower = follower;
@@ -69,11 +71,15 @@ export class EndProbe {
    */
   readFailed(): void {
     if (!this.isRunning) return;
-    if (++this.#failures < FAILURES_MAX) this.cancel();
+    this.#failures = this.#failedEpoch === this.#epoch ? this.#failures + 1 : 1;
+    this.#failedEpoch = this.#epoch;
+    if (this.#failures < FAILURES_MAX) this.#epoch = -1;
     else this.#confirm();
   }
 
+  /** Ends the probe, and forgets its failures. */
   cancel(): void {
+    this.#failures = 0;
     this.#epoch = -1;
   }
 
@@ -88,7 +94,6 @@ export class EndProbe {
 
   #confirm(): null {
     this.#confirmedEpoch = this.#epoch;
-    this.#failures = 0;
     this.cancel();
     return null;
   }

@@ -197,7 +197,7 @@ export class FollowerPartition {
     return null;
   }
 
-  /** Notes that the leader could not read the records at `fetchOffset`, which can change by this. */
+  /** Notes that the leader could not send sound records. This ends a running probe, so read `fetchOffset` again afterwards. */
   readFailed(): void {
     this.#probe.readFailed();
   }

@@ -125,6 +125,24 @@ test('a follower goes on if the leader can read all but the batch that would con
   assert.deepEqual(offsets, [3, 3, 6]);
 });
 
+test('failed probes of another leader, or of an end that was cut, do not count', () => {
+  for (const isCut of [false, true]) {
+    const shard = new FollowerMachine(1);
+    const { follower, log } = shard;
+    shard.take([batchAt(0), batchAt(2), batchAt(4)], { highWatermark: 2 });
+    for (let failures = 1; failures <= 3; failures++) {
+      shard.take([], { highWatermark: 10 });
+      follower.readFailed();
+      if (failures !== 2) continue;
+      if (isCut) follower.truncateTo(4);
+      else follower.leaderEpoch++;
+      shard.settle();
+    }
+    shard.take([], { highWatermark: 10 });
+    assert.equal(follower.fetchOffset, log.logEndOffset - 1);
+  }
+});
+
 test('the next leader hears the true end of a log whose last record was being fetched again', () => {
   const { follower } = behindWithOpenEnd();
   follower.leaderEpoch++;
