@@ -45,8 +45,9 @@ export type RecordChoice = v.InferOutput<typeof recordChoice>;
 export const recordSearch = v.object({
   ...recordChoice.entries,
   order: v.optional(v.picklist(['newest', 'oldest']), 'newest'),
-  /** Where to begin, inclusively. A cursor replaces the place, but newest first the time also leaves out newer records. */
+  /** The first offset to read. It is ignored if there is a cursor. */
   fromOffset: v.optional(position),
+  /** The time at which to begin, unless there is a cursor. With the order `newest`, later records are left out on every page. */
   fromTimeMs: v.optional(position),
   cursor: v.optional(v.string()),
   limit: v.optional(wholeNumber(1, 500), 50),

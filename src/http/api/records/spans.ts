@@ -98,5 +98,5 @@ function parseCursor(cursor: string): Map<number, Span[]> {
 
 /** How far behind the place of its time a search begins to go back, in all partitions together. */
 const NEAR_OFFSETS = 1000;
-/** Of one partition in a cursor, which every event repeats. */
+/** The most spans that a cursor keeps for one partition. Every event repeats the cursor, so it must stay short. */
 const SPANS_MAX = 2;
