@@ -28,7 +28,7 @@ import {
   RECORDS_AT,
 } from '../../protocol/record_batch.ts';
 import type { RecordWalker } from '../../protocol/records.ts';
-import { batchIsPastHorizon, writeInt64 } from '../batch_header.ts';
+import { batchIsPastHorizon, batchLeaderEpoch, writeInt64 } from '../batch_header.ts';
 import { producerIdAt } from '../producer_id.ts';
 import type { ProducerId } from '../producer_id.ts';
 import type { AbortedTransaction } from '../transaction_index.ts';
@@ -75,6 +75,9 @@ export class BatchFilter {
   #hasTombstone = false;
   #largestTimestamp = NO_TIMESTAMP;
   #areTimestampsExact = true;
+  /** Leader epoch of the current batch. The start of epoch 0 needs no proof, because no epoch ends there. */
+  #leaderEpoch = 0;
+  #beginsEpoch = false;
 
   /** @param findLastExpired see `lastExpiredBatch`. It reads segments, so it is called only if its result matters. */
   constructor(
@@ -101,6 +104,9 @@ export class BatchFilter {
 
   /** Decides about the batch at `at`. All batches of the log must be passed in order. */
   filter(bytes: Uint8Array, view: DataView, at: number): BatchFate {
+    const leaderEpoch = batchLeaderEpoch(view, at);
+    this.#beginsEpoch = leaderEpoch > Math.max(0, this.#leaderEpoch);
+    this.#leaderEpoch = leaderEpoch;
     const isMarker = isControl(view, at);
     const isOver = isMarker ? this.#isMarkerOver(view, at) : this.#isAborted(view, at);
     if (isMarker && this.#choice.keepsDeletions) {
@@ -201,11 +207,14 @@ export class BatchFilter {
    * Removes a batch without records, or all records of a batch. Only the header stays if the log needs it: it has the
    * last sequence number of its producer, the last offset of the compacted part, or the last delete horizon that has
    * passed. A marker then stays whole, because a scan of the log learns nothing from an empty one.
+   *
+   * The first header of each leader epoch stays too. A copy of the log learns only from it where the epoch before has ended,
+   * and must tell that to returning replicas once it leads.
    */
   #empty(view: DataView, at: number): BatchFate {
     const isNeeded = this.#isLastProducerBatch(view, at) || lastOffsetOf(view, at) + 1 === this.#choice.lastSegmentEnd;
     const keepsHorizon = this.#isLastExpired(view, at);
-    if (!isNeeded && !keepsHorizon) return 'removed';
+    if (!isNeeded && !keepsHorizon && !this.#beginsEpoch) return 'removed';
     if (recordCountOf(view, at) === 0 || isControl(view, at)) return 'same';
     const output = this.output.clear();
     this.#putHeader(view, at, attributesOf(view, at) & ~(CODEC_MASK | (keepsHorizon ? 0 : DELETE_HORIZON_BIT)));
