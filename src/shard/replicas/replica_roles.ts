@@ -240,7 +240,7 @@ export class ReplicaRoles implements LeaderHost {
 }
 
 /** Notes the epoch of the last record in the row. The active controller may ask for it, to elect the longest log. */
-function noteLastEpoch({ row, log }: Replica): void {
+export function noteLastEpoch({ row, log }: Pick<Replica, 'row' | 'log'>): void {
   const { logStartOffset, logEndOffset, leaderEpochs } = log!;
   // If all records are deleted, their last epoch now begins at the end.
   const last = logEndOffset === 0 ? -1 : Math.max(logStartOffset, logEndOffset - 1);

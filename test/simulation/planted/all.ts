@@ -1,4 +1,5 @@
 import { assignmentBugs } from '../assignment/planted_bugs.ts';
+import { electionBugs } from '../elections/planted_bugs.ts';
 import { operationsBugs } from '../operations/planted_bugs.ts';
 import { acknowledgedBeforeSynced } from './acknowledged_before_synced.ts';
 import { acknowledgedBeforeWritten } from './acknowledged_before_written.ts';
@@ -80,6 +81,7 @@ export const allPlantedBugs: readonly PlantedBug[] = [
   ...assignmentBugs,
   ...retentionBugs,
   ...compactionBugs,
+  ...electionBugs,
   ...joiningBugs,
   ...consensusBugs,
   ...voterBugs,

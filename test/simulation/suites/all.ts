@@ -5,6 +5,7 @@ import { brokersSuite, replicationSuite } from './brokers.ts';
 import { clusterSuite } from './cluster.ts';
 import { compactionSuite } from './compaction.ts';
 import { consensusSuite } from './consensus.ts';
+import { electionsSuite } from '../elections/suite.ts';
 import { formingSuite } from './forming.ts';
 import { formatSuite } from './format.ts';
 import { groupsSuite } from './groups.ts';
@@ -28,6 +29,7 @@ export const allSuites: readonly Suite[] = [
   producersSuite,
   retentionSuite,
   compactionSuite,
+  electionsSuite,
   metadataSuite,
   groupsSuite,
   assignmentSuite,
