@@ -204,13 +204,12 @@ export class FollowerPartition {
 
   /**
    * Removes the records from `offset` on, because the leader has others there, or none. Removes all if compaction may have
-   * seen these: the older values that they have replaced count again, and only the leader still has them. Compaction
-   * also acts on the markers of the active segment.
+   * seen these: the older values that they have replaced count again, and only the leader still has them. That holds
+   * for the active segment too, which can be a copy of compacted ones.
    */
   truncateTo(offset: number): void {
     const { log } = this;
-    const isCleanable =
-      offset < this.highWatermark && log.logStartOffset < Math.min(offset, log.activeSegmentBaseOffset);
+    const isCleanable = offset < this.highWatermark && log.logStartOffset < offset;
     if (isCleanable && this.#host.mayBeCompacted(this)) this.#restartAt(log.logStartOffset, () => this.#settle());
     else this.#cut(offset, (done) => log.truncateTo(offset, done));
   }

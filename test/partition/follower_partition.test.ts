@@ -213,7 +213,7 @@ test('a log that loses records which compaction may have seen is copied again', 
   };
   assert.deepEqual(
     [{}, { gapsAllowed: false }, { highWatermark: 2 }, { segmentBytes: 1000 }].map(endAfter),
-    [0, 2, 2, 2],
+    [0, 2, 2, 0],
   );
   assert.equal(endAfter({ offset: 4 }), 0, 'the active segment can have the marker of a compacted transaction');
 });
