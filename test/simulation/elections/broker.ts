@@ -162,7 +162,7 @@ export class Broker implements FollowerHost, LeaderHost {
     const range = findCleanable({ segments, logStartOffset, stableEndOffset, cleanedTo }, rules, now);
     if (!range.isDue) return false;
     this.flush();
-    if (this.#checkpoint.recoveryPoint <= range.endOffset) this.writeCheckpoints();
+    this.writeCheckpoints();
     const deletions = { deleteRetentionMs: DELETE_RETENTION_MS, keepsDeletions };
     const unpacking = { recordBytesMax: 1000, batchBytesMax: 1000 };
     const plan = planCompaction(log, range, deletions, unpacking, lastProducerBatchesIn(log));

@@ -101,7 +101,7 @@ export class Cluster {
     if (leader === undefined || (verdict.time === 'after-return' && !isUnclean)) return;
     const isComplete = (broker: Broker): boolean =>
       (ledger.findStranger(broker, 0) ?? ledger.findLoss(broker)) === null;
-    const loss = this.#options.compacts && ledger.isContinuedBy(leader) ? null : ledger.findLoss(leader);
+    const loss = ledger.isInHistoryOf(leader) ? null : ledger.findLoss(leader);
     if (loss !== null && this.living.some((broker) => lastInSync(state).includes(broker.id) && isComplete(broker))) {
       this.find({
         rule: 'I1 an election passes over a complete log',

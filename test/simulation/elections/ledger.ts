@@ -30,6 +30,8 @@ export class Ledger {
   readonly #histories = new Map<string, readonly Written[]>();
   /** Records that were committed, and that neither a deletion nor an election has given up. */
   #owed = new Set<ModelRecord>();
+  /** Records that a follower did not get, because compaction had removed them. See `docs/storage.md` for this limit. */
+  readonly #skipped = new Set<ModelRecord>();
   #committedEnd = 0;
   /** End of the leader's log at the last election that could lose records. */
   #lossEnd = 0;
@@ -62,6 +64,16 @@ export class Ledger {
     }
   }
 
+  /** Notes that a follower has appended batches from `from` on. */
+  copied(broker: Broker, from: number): void {
+    const { logEndOffset } = broker.log;
+    if (!this.#compacts || logEndOffset <= from) return;
+    const stored = this.#recordsOf(broker);
+    for (const record of this.#history.flatMap(({ records }) => records)) {
+      if (record.offset >= from && record.offset < logEndOffset && !stored.has(record)) this.#skipped.add(record);
+    }
+  }
+
   elected(leader: Broker, mayLose: boolean): void {
     const { logEndOffset } = leader.log;
     const deleted = mayLose
@@ -69,14 +81,15 @@ export class Ledger {
       : this.#history.filter(({ nextOffset }) => nextOffset <= logEndOffset);
     this.#history = this.#historyOf(leader) ?? deleted;
     if (!mayLose) return;
-    this.#owed = this.#owed.intersection(this.#recordsOf(leader));
+    this.#owed = this.#owed.intersection(this.#recordsOf(leader)).difference(this.#skipped);
     this.#committedEnd = leader.highWatermark;
     this.#lossEnd = logEndOffset;
   }
 
-  /** Whether the log of the broker goes on behind the history. Its compaction may then have used later records. */
-  isContinuedBy(broker: Broker): boolean {
-    return this.#historyOf(broker)?.slice(0, -1).includes(this.#history.at(-1)!) === true;
+  /** Whether the history of the broker has all owed records. Its compaction may have replaced them by records of its own. */
+  isInHistoryOf(broker: Broker): boolean {
+    const records = this.#historyOf(broker)?.flatMap((batch) => batch.records) ?? [];
+    return this.#owed.isSubsetOf(new Set(records.filter(({ offset }) => offset >= broker.log.logStartOffset)));
   }
 
   isOpen(producerId: number): boolean {

@@ -196,7 +196,14 @@ class Run {
     const cluster = this.#cluster;
     const { ledger, state } = cluster;
     const leader = cluster.leader!;
+    if (this.#endsInFirstGap(broker, leader)) {
+      broker.follower!.restartAt(leader.log.logStartOffset);
+      broker.settle();
+      cluster.note('removedByHand', broker);
+    }
+    const endBefore = broker.log.logEndOffset;
     fetchOnce(broker, leader, batchesMax, cluster.replication.now);
+    ledger.copied(broker, endBefore);
     broker.machine.storage.faults.disarm();
     cluster.note('fetched', broker);
     this.#review();
@@ -205,6 +212,13 @@ class Run {
     const hasAll = broker.highWatermark === leader.log.logEndOffset && broker.highWatermark === broker.log.logEndOffset;
     if (hasAll || !state.isr.includes(broker.id)) cluster.find(ledger.findStranger(broker, leader.log.logStartOffset));
     if (hasAll && batchesMax !== null) cluster.find(ledger.findWrongFate(broker, leader));
+  }
+
+  /** Whether a log that differs has committed records where the leader knows no epoch. The operator must remove it. */
+  #endsInFirstGap(broker: Broker, { log: { logStartOffset, leaderEpochs } }: Broker): boolean {
+    const end = Math.min(broker.highWatermark, leaderEpochs.startOffsetAt(0));
+    if (logStartOffset === 0 || end <= logStartOffset) return false;
+    return this.#cluster.ledger.findStranger(broker, logStartOffset) !== null;
   }
 
   #review(): void {
