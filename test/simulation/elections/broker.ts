@@ -32,6 +32,8 @@ export class Broker implements FollowerHost, LeaderHost {
   log!: PartitionLog;
   leader: LeaderPartition | null = null;
   follower: FollowerPartition | null = null;
+  /** Epoch of its registration. */
+  epoch = -1;
   isAlive = false;
   hasCrashed = false;
   /** The leader epoch in which this broker got an empty disk. Null once it is in sync again. */

@@ -52,7 +52,8 @@ export class Cluster {
     const { id } = broker;
     const { eligibleLeaderReplicas: eligible, lastKnownElr } = this.state;
     broker.start();
-    this.replication.eligible.set(id, 0);
+    broker.epoch = this.state.partitionEpoch;
+    this.replication.eligible.set(id, broker.epoch);
     const isUnsafe = broker.hasCrashed && eligible.includes(id);
     this.#change(
       isUnsafe ? { eligibleLeaderReplicas: without(eligible, id), lastKnownElr: [...lastKnownElr, id] } : {},

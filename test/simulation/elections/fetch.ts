@@ -23,7 +23,7 @@ export function fetchOnce(broker: Broker, source: Broker, batchesMax: number | n
     source.leader!.followerFetched({
       ...position,
       nodeId: broker.id,
-      brokerEpoch: 0,
+      brokerEpoch: broker.epoch,
       leaderEndOffset: logEndOffset,
       atMs,
     });
