@@ -1,4 +1,4 @@
-import type { ConfigKey } from './config_key.ts';
+import { atLeast, type ConfigKey } from './config_key.ts';
 import {
   findTopicConfig,
   TOPIC_CONFIGS,
@@ -176,13 +176,18 @@ function parseOverrides(
   for (const [name, text] of overrides) {
     if (refused.length === refusedMax) break;
     const key = findTopicConfig(name);
-    const value = key === null ? null : parseConfigValue(key, text);
+    const value = key === null ? null : parseConfigValue(withOwnBounds(key), text);
     if (key === null) refused.push(`Unknown topic config name: ${quoted(name)}${suggestion(name, search)}`);
     else if (value instanceof InvalidValue) {
       refused.push(`Invalid value ${quoted(text)} for configuration ${name}: it ${value.requirement}`);
     } else parsed.set(name as TopicKeyName, value);
   }
   return { parsed, refused };
+}
+
+/** Kafka's definition allows any `internal.segment.bytes`, but a log needs a positive size. */
+function withOwnBounds(key: ConfigKey): ConfigKey {
+  return key.name === 'internal.segment.bytes' ? { ...key, allowed: atLeast(1) } : key;
 }
 
 /** Returns the end of a sentence about an unknown name. Many people write the name of the broker's config. */

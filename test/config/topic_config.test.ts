@@ -74,3 +74,12 @@ test('inherited configs have the unit of the topic config, and their source', ()
   equal(settings.size, 38);
   ok(settings.has('internal.segment.bytes'));
 });
+
+test('a segment size that no log can have is refused, and ignored if it is stored', () => {
+  for (const text of ['0', '-1']) {
+    match(rejection({ 'internal.segment.bytes': text }), /at least 1/);
+    const { config, ignored } = storedTopicConfig(base, new Map([['internal.segment.bytes', text]]));
+    equal(config.segmentBytes, base.segmentBytes);
+    equal(ignored.length, 1);
+  }
+});
