@@ -46,6 +46,7 @@ export class ConnectionGate {
   /** The start configuration with the configs that have changed since. */
   #config: NodeConfig;
   readonly #listeners: (Listener | null)[];
+  readonly #kinds: readonly ListenerKind[];
   readonly #addressCaps: AddressCaps;
   readonly #waiting = new Set<Socket>();
   /** Sockets that are refused, but not closed yet. */
@@ -65,6 +66,7 @@ export class ConnectionGate {
     this.#addressCaps = new AddressCaps(options.network, options.log);
     this.#descriptorsForAll = descriptorsForConnections(options.network.descriptorsMax);
     this.#listeners = options.config.listeners.map(() => null);
+    this.#kinds = kindsOf(options.config);
     this.configure(options.config);
   }
 
@@ -127,7 +129,8 @@ export class ConnectionGate {
       2 * this.#lastDescriptor <= this.#descriptorsForAll &&
       2 * limits.total <= network.connectionsMax &&
       2 * limits.ofListener(listener) <= listeners[listener]!.connectionsMax &&
-      2 * limits.ofAddress(this.#hash(address)) <= (this.#addressCaps.of(address) ?? network.connectionsPerAddressMax)
+      2 * limits.ofAddress(this.#hash(listener, address)) <=
+        (this.#addressCaps.of(address) ?? network.connectionsPerAddressMax)
     );
   }
 
@@ -172,11 +175,10 @@ export class ConnectionGate {
 
   /** Returns how long a new socket must wait. Established connections are not affected. */
   #rateWaitMs(listener: number): number {
-    if (this.#isExempt(listener)) return 0;
     const { tokens, clock } = this.#options;
     const nowMs = clock.monotonicMs();
     return Math.max(
-      tokens.charge(CONNECTION_RATE_BUCKET, 1, nowMs),
+      this.#kinds[listener] !== 'common' ? 0 : tokens.charge(CONNECTION_RATE_BUCKET, 1, nowMs),
       tokens.charge(CONNECTION_RATE_BUCKET + 1 + listener, 1, nowMs),
     );
   }
@@ -187,33 +189,24 @@ export class ConnectionGate {
     // The client has already closed the connection, or the gate is closed.
     if (address === '' || this.#isClosed) return socket.destroy();
     const claim = new ConnectionClaim();
-    const verdict = limits.reserve(listener, this.#hash(address), this.#capsOf(listener, address), claim);
+    const verdict = limits.reserve(listener, this.#hash(listener, address), this.#capsOf(listener, address), claim);
     if (verdict !== 'granted') return this.#refuse(listener, socket, verdict);
     counters.add(counter.connectionsAccepted, 1);
     this.#options.enter(listener, socket, claim);
   }
 
   #capsOf(listener: number, address: string): ConnectionCaps {
-    const exempt = this.#isExempt(listener);
+    const kind = this.#kinds[listener];
     const caps = this.#caps;
     const { network, listeners } = this.#config;
-    caps.total = exempt ? Infinity : network.connectionsMax;
-    caps.listener = listeners[listener]!.connectionsMax;
-    caps.address = exempt ? Infinity : (this.#addressCaps.of(address) ?? network.connectionsPerAddressMax);
+    caps.total = kind === 'common' ? network.connectionsMax : Infinity;
+    caps.listener = Math.min(listeners[listener]!.connectionsMax, kind === 'apart' ? network.connectionsMax : Infinity);
+    caps.address = kind === 'exempt' ? Infinity : (this.#addressCaps.of(address) ?? network.connectionsPerAddressMax);
     return caps;
   }
 
-  /**
-   * Exempts the listener between brokers, so that other nodes can always connect. If clients share it, nobody is
-   * exempt.
-   */
-  #isExempt(listener: number): boolean {
-    const { config } = this.#options;
-    return config.listeners.length > 1 && config.listeners[listener]!.name === config.interBrokerListener;
-  }
-
-  #hash(address: string): number {
-    const bytes = this.#options.kernels.encodeText(address);
+  #hash(listener: number, address: string): number {
+    const bytes = this.#options.kernels.encodeText(this.#kinds[listener] === 'apart' ? `apart ${address}` : address);
     return this.#options.kernels.xxh32(bytes, 0, bytes.length) | 0;
   }
 
@@ -235,6 +228,23 @@ export class ConnectionGate {
     }
     socket.destroy();
   }
+}
+
+/**
+ * How the limits of the whole node apply to a listener. Clients that reach them must not shut out the other nodes.
+ *
+ * - `exempt`: the listener between brokers, if clients have another one.
+ * - `apart`: a controller's listener on a node that is also a broker. The broker's connections do not count against it.
+ * - `common`: any other.
+ */
+type ListenerKind = 'exempt' | 'apart' | 'common';
+
+function kindsOf({ listeners, interBrokerListener }: NodeConfig): ListenerKind[] {
+  const ofBroker = listeners.filter(({ isController }) => !isController).length;
+  return listeners.map(({ name, isController }) => {
+    if (isController) return ofBroker > 0 ? 'apart' : 'common';
+    return ofBroker > 1 && name === interBrokerListener ? 'exempt' : 'common';
+  });
 }
 
 const LIMIT_KEYS = {

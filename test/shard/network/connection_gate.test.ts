@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { configureConnectionRates } from '../../../src/control/connection_rates.ts';
+import type { Clock } from '../../../src/port/clock.ts';
 import type { ListenerEvents, Network, Socket } from '../../../src/port/network.ts';
 import { ConnectionLimits, limitsBytes } from '../../../src/shared-memory/connection_limits.ts';
 import { CounterBlock, counterBlockBytes } from '../../../src/shared-memory/counters.ts';
@@ -10,8 +12,11 @@ import { simKernels } from '../../simulation/ports/sim_kernels.ts';
 import { FakeSocket } from '../fake_socket.ts';
 
 /** A gate in a process with this limit for file descriptors. */
-function gate(descriptorsMax: number, properties = '') {
-  let accepted: ListenerEvents['accepted'] = () => {};
+function gate(descriptorsMax: number, properties = '', clock: Partial<Clock> = {}) {
+  const listeners: ListenerEvents[] = [];
+  const config = resolveNode(properties);
+  const tokens = new TokenBuckets(new SharedArrayBuffer(8 * tokenBucketStride));
+  configureConnectionRates(tokens, config, 0);
   const said: string[] = [];
   const network: Network = {
     sharesPorts: true,
@@ -20,7 +25,7 @@ function gate(descriptorsMax: number, properties = '') {
     writesPerHandOver: Infinity,
     takeOver: () => assert.fail('nothing is handed over'),
     listen: (_address, events) => {
-      accepted = (socket) => events.accepted(socket);
+      listeners.push(events);
       return { close: () => {}, configure: () => null };
     },
     checkTls: () => null,
@@ -31,21 +36,27 @@ function gate(descriptorsMax: number, properties = '') {
   let nowMs = 0;
   const say = (message: string, fields?: object): void => void said.push(`${message} ${JSON.stringify(fields)}`);
   const opened = new ConnectionGate({
-    config: resolveNode(properties),
+    config,
     network,
-    clock: { monotonicMs: () => (nowMs += 400), wallMs: () => 0, schedule: () => assert.fail(), defer: () => {} },
+    clock: {
+      monotonicMs: () => (nowMs += 400),
+      wallMs: () => 0,
+      schedule: () => assert.fail(),
+      defer: () => {},
+      ...clock,
+    },
     kernels: simKernels,
     log: { info: say, warn: say, error: say },
     limits: new ConnectionLimits(new SharedArrayBuffer(limitsBytes(4, 64)), 4, 64),
-    tokens: new TokenBuckets(new SharedArrayBuffer(8 * tokenBucketStride)),
+    tokens,
     addressQuotas: { admit: () => 0 },
     counters: new CounterBlock(new SharedArrayBuffer(counterBlockBytes), 0),
     enter: (_listener, socket) => entered.push(socket),
   });
-  opened.listen(0, 0, false, () => {});
-  const come = (descriptor: number): FakeSocket => {
+  for (const listener of config.listeners.keys()) opened.listen(listener, 0, false, () => {});
+  const come = (descriptor: number, listener = 0): FakeSocket => {
     const socket = Object.assign(new FakeSocket(), { descriptor });
-    accepted(socket);
+    listeners[listener]!.accepted(socket);
     return socket;
   };
   return { opened, come, entered, said };
@@ -77,4 +88,40 @@ test('a process with many descriptors reserves about a thousand; with an unknown
   const unknown = gate(Infinity);
   assert.equal(unknown.come(5_000_000).isDestroyed, false);
   assert.equal(gate(256).come(-1).isDestroyed, false);
+});
+
+/** Connects five times to each listener in turn. Returns how many connections each one lets in at once. */
+function admitted(names: readonly string[], limit: string): number[] {
+  const properties = [
+    `process.roles=${names.length > 1 ? 'broker,controller' : 'controller'}`,
+    `listeners=${names.map((name, at) => `${name}://127.0.0.1:${9090 + at}`).join()}`,
+    `controller.quorum.voters=1@127.0.0.1:${9090 + names.indexOf('CONTROLLER')}`,
+    'controller.listener.names=CONTROLLER',
+    'listener.security.protocol.map=CLIENTS:PLAINTEXT,PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT',
+    limit,
+  ];
+  const stopped = { monotonicMs: () => 0, schedule: () => ({ cancel: () => {} }) };
+  const { come, entered } = gate(Infinity, properties.join('\n'), stopped);
+  return names.map((_, listener) => {
+    for (let count = 0; count < 5; count++) come(1, listener);
+    return entered.splice(0).length;
+  });
+}
+
+test('limits bind the only listener for clients, and clients cannot shut out the other nodes', () => {
+  for (const [key, ofController] of [
+    ['max.connections', 2],
+    ['max.connections.per.ip', 2],
+    ['max.connection.creation.rate', 5],
+  ] as const) {
+    assert.deepEqual(admitted(['PLAINTEXT', 'CONTROLLER'], `${key}=2`), [2, ofController], key);
+    assert.deepEqual(admitted(['CLIENTS', 'PLAINTEXT', 'CONTROLLER'], `${key}=2`), [2, 5, ofController], key);
+    assert.deepEqual(admitted(['CONTROLLER'], `${key}=2`), [2], key);
+  }
+});
+
+test('the listener between brokers obeys its own limits', () => {
+  for (const key of ['max.connections', 'max.connection.creation.rate']) {
+    assert.deepEqual(admitted(['CLIENTS', 'PLAINTEXT', 'CONTROLLER'], `listener.name.plaintext.${key}=2`), [5, 2, 5]);
+  }
 });
