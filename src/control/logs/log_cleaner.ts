@@ -85,6 +85,7 @@ export class LogCleaner {
   /** Applies changed configs, from the next run on. */
   configure(config: CleanerConfig): void {
     this.#config = config;
+    this.#nextLookMs = Math.min(this.#nextLookMs, this.#options.clock.monotonicMs() + config.backoffMs);
   }
 
   /**
