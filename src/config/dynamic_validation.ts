@@ -66,8 +66,20 @@ export function combinationProblem(
   const changed = resolved(written, after);
   const error = changed.errors.find((one) => !present.errors.includes(one));
   if (error !== undefined) return error;
+  if (locksOut(present, before, after)) {
+    return 'With max.connections=0, nobody could connect to undo it. To lift the limit, remove the config.';
+  }
   if (hasSameListeners(present, changed) && !changesLogins(present, before, after)) return null;
   return 'Millrace cannot change its listeners at run time. Change the start file and restart the node.';
+}
+
+/** Whether the change would close the listeners of all controllers, or the only listener of this broker. */
+function locksOut({ values }: ResolvedConfig, before: DynamicConfigs, after: DynamicConfigs): boolean {
+  const isZero = (layer: ReadonlyMap<string, string>): boolean => Number(layer.get('max.connections')) === 0;
+  if (isZero(after.cluster) && !isZero(before.cluster)) return true;
+  if (!isZero(after.node) || isZero(before.node)) return false;
+  const ofController = values.list('controller.listener.names').map((name) => name.toUpperCase());
+  return values.list('listeners').filter((one) => !ofController.includes(one.split(':')[0]!.toUpperCase())).length < 2;
 }
 
 function resolved(written: readonly WrittenConfig[], { cluster, node }: DynamicConfigs): ResolvedConfig {

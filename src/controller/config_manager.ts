@@ -76,6 +76,11 @@ export class ConfigManager {
       for (const change of resource.configs) {
         const value = changedValue(resource.resourceType, change, present.get(change.name) ?? null);
         if (value instanceof ChangeRejection) return value;
+        if (!present.has(change.name) && addsRetention(change, value) && !this.#options.validation.deletesByDefault) {
+          return new ChangeRejection(
+            `${change.name} is inherited, and this change would add delete to it. Set the whole list instead.`,
+          );
+        }
         changes.set(change.name, value);
       }
       return changes;
@@ -184,6 +189,12 @@ export class ConfigManager {
 
 /** New values by the config's name. Null removes the config. */
 type Changes = ReadonlyMap<string, string | null>;
+
+/** Whether a cleanup policy gets `delete` unasked. APPEND and SUBTRACT start from that, whatever is inherited. */
+function addsRetention(change: ConfigChange, result: string | null): boolean {
+  if (change.name !== 'cleanup.policy' && change.name !== 'log.cleanup.policy') return false;
+  return result !== null && result.includes('delete') && !change.value!.includes('delete');
+}
 
 /** Returns the rejection of a resource whose configs the client may not change, or null. */
 export function deniedChange(

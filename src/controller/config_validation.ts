@@ -40,6 +40,11 @@ export class ConfigValidation {
     this.#options = options;
   }
 
+  /** Whether retention applies to a topic without a cleanup policy of its own, as far as this node knows. */
+  get deletesByDefault(): boolean {
+    return this.#options.topicDefaults().cleanupPolicy.includes('delete');
+  }
+
   /** Checks the resource's name. */
   rejectionOfName(resourceType: number, name: string): ConfigRejection | null {
     switch (resourceType) {

@@ -237,3 +237,16 @@ suite('validation of dynamic configs', () => {
     equal(problem({ 'my.own.key': 'x' }, false), null);
   });
 });
+
+test('max.connections=0 is refused where nobody could connect to undo it', () => {
+  const none = { cluster: settings({}), node: settings({}) };
+  const zero = settings({ 'max.connections': '0' });
+  const one = resolveNode('').written;
+  const two = resolveNode(
+    'listeners=PLAINTEXT://:1,B://:2\nlistener.security.protocol.map=PLAINTEXT:PLAINTEXT,B:PLAINTEXT',
+  ).written;
+  match(combinationProblem(one, none, { ...none, node: zero })!, /undo/);
+  match(combinationProblem(two, none, { ...none, cluster: zero })!, /undo/);
+  equal(combinationProblem(two, none, { ...none, node: zero }), null);
+  equal(combinationProblem(one, { ...none, node: zero }, { ...none, node: zero }), null);
+});

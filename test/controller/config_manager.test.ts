@@ -25,8 +25,8 @@ class Cluster {
   /** Topics whose ELR the last change cleared. '' means all. */
   cleared: unknown[] = [];
 
-  constructor(tracksEligibleReplicas = false, rights = ALL_RIGHTS) {
-    const topicDefaults = topicConfigOfNode(resolveFile('').values);
+  constructor(tracksEligibleReplicas = false, rights = ALL_RIGHTS, startFile = '') {
+    const topicDefaults = topicConfigOfNode(resolveFile(startFile).values);
     const nodeValue = (name: string): ConfigValue => {
       const key = findNodeKey(name);
       assert.ok(key !== null, name);
@@ -374,4 +374,17 @@ test('only the first 100 misspelled configs of a request get a suggestion', () =
   ]);
   const { outcomes } = new Cluster().manager.planIncremental(resources.flat());
   assert.equal(outcomes.filter(({ errorMessage }) => errorMessage!.includes('did you mean')).length, 100);
+});
+
+test('changing an inherited cleanup policy as a list does not switch on retention unasked', () => {
+  for (const [type, name, key] of [
+    [topic, 'orders', 'cleanup.policy'],
+    [broker, '', 'log.cleanup.policy'],
+  ] as const) {
+    const cluster = new Cluster(false, ALL_RIGHTS, 'log.cleanup.policy=compact');
+    assert.match(cluster.change(type, name, append(key, 'compact'))[1], /Set the whole list/);
+    assert.match(cluster.change(type, name, subtract(key, 'compact'))[1], /Set the whole list/);
+    assert.deepEqual(cluster.change(type, name, append(key, 'delete')), DONE);
+    assert.deepEqual(cluster.change(type, name, append(key, 'compact')), DONE);
+  }
 });
