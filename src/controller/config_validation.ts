@@ -42,7 +42,7 @@ export class ConfigValidation {
 
   /** Whether retention applies to a topic without a cleanup policy of its own, as far as this node knows. */
   get deletesByDefault(): boolean {
-    return this.#options.topicDefaults().cleanupPolicy.includes('delete');
+    return (this.#options.nodeValue('log.cleanup.policy') as readonly string[]).includes('delete');
   }
 
   /** Checks the resource's name. */

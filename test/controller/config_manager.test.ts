@@ -25,12 +25,12 @@ class Cluster {
   /** Topics whose ELR the last change cleared. '' means all. */
   cleared: unknown[] = [];
 
-  constructor(tracksEligibleReplicas = false, rights = ALL_RIGHTS, startFile = '') {
-    const topicDefaults = topicConfigOfNode(resolveFile(startFile).values);
+  constructor(tracksEligibleReplicas = false, rights = ALL_RIGHTS, written: Readonly<Record<string, string>> = {}) {
+    const topicDefaults = topicConfigOfNode(resolveFile('').values);
     const nodeValue = (name: string): ConfigValue => {
       const key = findNodeKey(name);
       assert.ok(key !== null, name);
-      return parseConfigValue(key, key.default!) as ConfigValue;
+      return parseConfigValue(key, written[name] ?? key.default!) as ConfigValue;
     };
     const { image, columns } = imageWithColumns();
     this.manager = new ConfigManager({
@@ -381,7 +381,7 @@ test('changing an inherited cleanup policy as a list does not switch on retentio
     [topic, 'orders', 'cleanup.policy'],
     [broker, '', 'log.cleanup.policy'],
   ] as const) {
-    const cluster = new Cluster(false, ALL_RIGHTS, 'log.cleanup.policy=compact');
+    const cluster = new Cluster(false, ALL_RIGHTS, { 'log.cleanup.policy': 'compact' });
     assert.match(cluster.change(type, name, append(key, 'compact'))[1], /Set the whole list/);
     assert.match(cluster.change(type, name, subtract(key, 'compact'))[1], /Set the whole list/);
     assert.deepEqual(cluster.change(type, name, append(key, 'delete')), DONE);
