@@ -37,9 +37,11 @@ function setProperty(text: string, { name, text: value }: PropertyChange, diff: 
     const end = /\r\n|\n|\r/.exec(text)?.[0] ?? '\n';
     const line = `${name}=${value}`;
     const isOpen = text !== '' && !/[\r\n]$/.test(text);
-    const count = lines.filter((one) => one !== '').length;
+    // Without an empty line, a last backslash would make the new key a part of the value in front of it.
+    const isContinued = /\\\r?\n?$/.test(text);
+    const count = lines.filter((one) => one !== '').length + Number(isContinued);
     diff.push(`+${count + 1}: ${line}`);
-    return `${text}${isOpen ? end : ''}${line}${end}`;
+    return `${text}${isOpen ? end : ''}${isContinued ? end : ''}${line}${end}`;
   }
   if (node.value === value) return text;
   const { startingLineNumber: first, endingLineNumber: last } = node;

@@ -63,3 +63,10 @@ function valuesOf(text: string): Map<string, string> {
   if (read instanceof BrokenProperties) throw new Error(read.message);
   return new Map(read.entries.map((entry) => [entry.name, entry.text]));
 }
+
+test('a new key does not continue a last line that ends with a backslash', () => {
+  for (const text of ['a=1\\', 'a=1\\\n']) {
+    deepEqual(editProperties(text, [{ name: 'c', text: '3' }]), { text: 'a=1\\\n\nc=3\n', diff: ['+3: c=3'] });
+  }
+  equal(editProperties('a=1\\\r\n', [{ name: 'c', text: '3' }]).text, 'a=1\\\r\n\r\nc=3\r\n');
+});
