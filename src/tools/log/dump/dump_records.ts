@@ -152,7 +152,9 @@ export class RecordPrinter {
     if (!(decoded instanceof UndecodedRecord)) return { ...decoded, isDecoded: true };
     const meaning = decoded.isNewer ? 'A newer broker may have written it' : 'It is damaged, or of another topic';
     problems.add(null, `the record at offset ${offset} cannot be decoded: ${decoded.reason}. ${meaning}`);
-    return { key, value, isDecoded: false };
+    // Metadata can contain passwords, which only a decoder can mask. Its records have no key.
+    const mayBeMetadata = format === 'metadata' || key === null;
+    return mayBeMetadata && !request.data ? null : { key, value, isDecoded: false };
   }
 
   #control(offset: number, key: Content | null, value: Content | null): RecordFields['control'] {

@@ -269,5 +269,8 @@ test('passwords and their verifiers in the metadata are printed only on demand',
     return [...said.matchAll(/"(?:value|storedKey|serverKey)":"?([^",}]*)/g)].map(([, value]) => value!);
   };
   deepEqual(valuesWith(false), [...Array<string>(2 + secrets.length).fill('******'), 'null', '2', '7']);
+  const isShownUndecoded = (data: boolean): boolean =>
+    dumpOf(writer.copyWritten(), { format: 'offsets', data }).said.includes('hunter22');
+  deepEqual([false, true].map(isShownUndecoded), [false, true]);
   deepEqual(valuesWith(true), [...Array<string>(2 + secrets.length).fill('hunter22'), 'null', '2', '7']);
 });
