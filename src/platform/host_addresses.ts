@@ -42,10 +42,23 @@ export function listenAddressOf(addresses: readonly string[]): string | null {
  * this machine first. So each connection tries the addresses in another order.
  */
 export const lookupForConnection: LookupFunction = (host, options, found) => {
-  lateDns().lookup(host, options, (error, addresses, family) =>
-    found(error, typeof addresses === 'string' || error !== null ? addresses : shuffled(addresses), family),
-  );
+  const key = `${host} ${options.family} ${options.hints} ${options.all}`;
+  if (lookups.has(key)) return void lookups.get(key)!.push(found);
+  const waiting = [found];
+  lateDns().lookup(host, options, (error, addresses, family) => {
+    lookups.delete(key);
+    for (const tell of waiting) {
+      tell(error, typeof addresses === 'string' || error !== null ? addresses : shuffled(addresses), family);
+    }
+  });
+  lookups.set(key, waiting);
 };
+
+/**
+ * Who waits for each lookup that is under way. A lookup cannot be cancelled, and only a few run at a time. With one for
+ * each attempt to connect, a name whose server is silent would delay all other names more and more.
+ */
+const lookups = new Map<string, Parameters<LookupFunction>[2][]>();
 
 /** The family that the resolver prefers stays the first. */
 export function shuffled(addresses: readonly LookupAddress[]): LookupAddress[] {

@@ -1,6 +1,7 @@
 import { deepEqual, equal } from 'node:assert/strict';
+import dns from 'node:dns';
 import { test } from 'node:test';
-import { addressesOf, listenAddressOf, shuffled } from '../../src/platform/host_addresses.ts';
+import { addressesOf, listenAddressOf, lookupForConnection, shuffled } from '../../src/platform/host_addresses.ts';
 
 test('a listener whose host name has addresses of both families listens on the IPv4 address', () => {
   equal(listenAddressOf(['::1', '127.0.0.1']), '127.0.0.1');
@@ -25,4 +26,15 @@ test('each address of a name comes first in some connection, but never one of th
     equal(others.length, 3);
   }
   deepEqual([...firsts].toSorted(), ['10.0.0.1', '10.0.0.2', '10.0.0.3']);
+});
+
+test('attempts to connect share the lookup of their host while it is under way', (t) => {
+  const asked: ((error: null, address: string) => void)[] = [];
+  t.mock.method(dns, 'lookup', (_host: string, _options: object, found: (typeof asked)[number]) => asked.push(found));
+  const told: unknown[] = [];
+  const connect = (host: string): void => lookupForConnection(host, {}, (_error, address) => told.push(address));
+  for (const host of ['a', 'a', 'b']) connect(host);
+  asked[0]!(null, '127.0.0.1');
+  connect('a');
+  deepEqual([asked.length, told], [3, ['127.0.0.1', '127.0.0.1']]);
 });
