@@ -28,6 +28,8 @@ export function clearCreationStalls(image: ApiHost['image'], stalls: Pick<Stalls
 export class AutomaticTopics {
   /** When a rejection was last logged, by topic. Clients ask many times a second. */
   readonly #loggedMs = new Map<string, number>();
+  /** Topics that control has not answered for. Clients ask again and again, however long the controller takes. */
+  #underWay = 0;
 
   /**
    * Has the control thread create topics. Does not wait for it. Their size is the one in this node's start file, because
@@ -66,9 +68,12 @@ export class AutomaticTopics {
     refused: (topic: string, why: string, errorCode: number) => void,
     done: (response: ByteReader | null) => void,
   ): void {
+    if (this.#underWay >= UNDER_WAY_MAX) return done(null);
+    this.#underWay += topics.length;
     const write = (writer: ByteWriter): void => codecOf(createTopicsRequest).encode(writer, VERSION, { topics });
     const header = clientCall(Call.CreateTopics, client, { apiVersion: VERSION, forwarding: 'once' });
     host.ask(CONTROL, header, write, (response) => {
+      this.#underWay -= topics.length;
       // Without an answer, control is stopping, or was too busy. The client asks again.
       const decided = response === null ? null : codecOf(createTopicsResponse).decode(response, VERSION);
       for (const { name, errorCode, errorMessage } of decided?.topics ?? []) {
@@ -95,6 +100,7 @@ export class AutomaticTopics {
 /** API version for the call to the control thread. */
 const VERSION = 7;
 const CREATED_MAX = 10_000;
+const UNDER_WAY_MAX = 2 * CREATED_MAX;
 const NOT_CREATED = 'cannot create a topic on first use with the configs num.partitions and default.replication.factor';
 const UNAVAILABLE: ReadonlyMap<CoordinatorTopic, string> = new Map([
   [OFFSETS_TOPIC, 'consumer groups are unavailable: cannot create their topic with the configs offsets.topic.*'],

@@ -166,3 +166,20 @@ test('each refusal on first use keeps a stall alive, also while the log is quiet
   const fields = { topic: 'a', why: 'too many replicas' };
   deepEqual(shown, [fields, fields]);
 });
+
+test('while the controller is silent, clients that ask again and again add only so many topics', () => {
+  const calls: ((response: null) => void)[] = [];
+  const host = hostWith(
+    () => {},
+    () => refused,
+    () => 0,
+  );
+  host.ask = (_thread, _header, _write, answered) => void calls.push(answered);
+  const topics = new AutomaticTopics();
+  const names = Array.from({ length: 5000 }, (_, index) => `t${index}`);
+  for (let round = 0; round < 6; round++) topics.create(names, CLIENT, host);
+  deepEqual(calls.length, 4);
+  calls[0]!(null);
+  topics.create(names, CLIENT, host);
+  deepEqual(calls.length, 5);
+});
