@@ -62,6 +62,9 @@ export function coordinatorHandler<Q extends Fields, R extends Fields>(
       }
       if (restriction !== null && 'response' in restriction) return respond(request, host, restriction.response);
       const part = restriction;
+      if (part !== null && !host.holdDecoded(request)) {
+        return host.closeConnection(request, `a ${name} request with denied topics while memory is short`);
+      }
       // A group stores the whole client id of each member.
       const client = clientOf(request, host, Infinity);
       const { thread, header } = coordinatorOf(key, kind, apiVersion, client, host);

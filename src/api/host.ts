@@ -97,6 +97,8 @@ export interface ApiHost extends HostView {
    * for everything. Returns false if there is no space. The handler must then close the connection.
    */
   holdResponse(request: Request, bytes: number): boolean;
+  /** The same for the request that was just decoded, if the requests of its API usually wait as bytes. */
+  holdDecoded(request: Request): boolean;
   /**
    * Keeps the body of a request whose handler returns before it has read all of it. No later request of the connection
    * begins until the handler has finished, after one or more calls of `resume`.

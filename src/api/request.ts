@@ -33,6 +33,11 @@ export interface ClientSoftware {
   readonly version: string;
 }
 
+/** A part of a shard's heap for decoded requests. The last request may overdraw it. */
+export interface DecodedShare {
+  freeBytes: number;
+}
+
 export const UNKNOWN_SOFTWARE: ClientSoftware = { name: '', version: '' };
 
 /** Returns bytes that only the two ends of the request's connection know. They are empty without TLS. */
@@ -86,6 +91,8 @@ export class Request {
   /** What `RequestMemory` has counted for the decoded request and for its unfinished response. Zero in the pool. */
   decodedBytes = 0;
   heldResponseBytes = 0;
+  /** Where `decodedBytes` are counted. */
+  decodedShare: DecodedShare | null = null;
   /** True if the connection has closed, so that nobody reads the response. */
   isAbandoned = false;
   /** True if no response is sent (Produce with acks=0). */

@@ -1,6 +1,6 @@
 import { ByteReader } from '../base/bytes.ts';
 import { apiTable, NOT_SERVED, type ApiEntry } from '../api/table.ts';
-import type { Request } from '../api/request.ts';
+import type { DecodedShare, Request } from '../api/request.ts';
 import { rejectApiVersionsInExchange, respondToUnsupportedApiVersions } from '../api/18_api_versions.ts';
 import { logUnservedApi } from '../api/unserved.ts';
 import { ApiKey } from '../protocol/api_keys.ts';
@@ -44,8 +44,8 @@ export class Dispatcher {
   readonly #withoutCredit = new Set<Connection>();
   /** Connections whose next request waits until responses take less memory. */
   readonly #withoutSpace = new Set<Connection>();
-  /** Connections whose next request is large, and waits until decoded requests take less memory. */
-  readonly #withoutHeap = new Set<Connection>();
+  /** Connections whose next request waits until the decoded requests of its share take less memory. */
+  readonly #withoutHeap = new Map<DecodedShare, Set<Connection>>();
 
   constructor(
     arena: Arena,
@@ -80,18 +80,13 @@ export class Dispatcher {
   }
 
   get #hasMemoryAgain(): boolean {
-    if (this.#withoutHeap.size > 0 && !this.#requests.memory.isCrowded) return true;
+    if (this.#withoutHeap.size > 0 && this.#withoutHeap.keys().some(({ freeBytes }) => freeBytes >= 0)) return true;
     return this.#withoutSpace.size > 0 && !this.#buffers.isOverdrawn;
   }
 
   /** Begins requests of every connection that has some queued. */
   run(): void {
-    if (this.#hasMemoryAgain) {
-      for (const waiting of [this.#withoutSpace, this.#withoutHeap]) {
-        for (const connection of waiting) this.#connections.run(connection);
-        waiting.clear();
-      }
-    }
+    if (this.#hasMemoryAgain) this.#resumeWithMemory();
     // Paused requests come first, or new ones could use up the codecs in every turn.
     this.#requests.codecs.beginTurn();
     this.#loginWork.beginTurn();
@@ -105,6 +100,23 @@ export class Dispatcher {
     if (this.#router.isBackedUp) return;
     for (const connection of this.#withoutCredit) this.#connections.run(connection);
     this.#withoutCredit.clear();
+  }
+
+  /** Forgets a closed connection. What it has waited for may take long to come. */
+  forget(connection: Connection): void {
+    this.#withoutCredit.delete(connection);
+    this.#withoutSpace.delete(connection);
+    for (const waiting of this.#withoutHeap.values()) waiting.delete(connection);
+  }
+
+  #resumeWithMemory(): void {
+    for (const connection of this.#withoutSpace) this.#connections.run(connection);
+    this.#withoutSpace.clear();
+    for (const [share, waiting] of this.#withoutHeap) {
+      if (share.freeBytes < 0) continue;
+      for (const connection of waiting) this.#connections.run(connection);
+      this.#withoutHeap.delete(share);
+    }
   }
 
   readonly #runWithShare = (connection: Connection): void => {
@@ -131,14 +143,11 @@ export class Dispatcher {
         this.#withoutSpace.add(connection);
         return;
       }
-      if (!isProduce && !isLogin && this.#requests.memory.isCrowded && this.#mayNeedHeap(connection, place, length)) {
-        this.#withoutHeap.add(connection);
-        return;
-      }
+      if (!isProduce && !isLogin && this.#waitsForHeap(connection, apiKey, length)) return;
       const isHeartbeat = apiKey === ApiKey.ConsumerGroupHeartbeat || apiKey === ApiKey.StreamsGroupHeartbeat;
       if (isHeartbeat && !this.#heartbeats.admit(connection)) return;
       const mustWait = begun === REQUESTS_A_TURN || (isLogin && this.#loginWork.isTurnUsed);
-      const request = mustWait ? null : this.#pool.take();
+      const request = mustWait ? null : this.#pool.take(isProduce);
       if (request === null) {
         this.#connections.run(connection);
         return;
@@ -168,9 +177,12 @@ export class Dispatcher {
     return connection.isPausedFor(PAUSED_FOR_THROTTLE);
   }
 
-  #mayNeedHeap(connection: Connection, place: number, length: number): boolean {
-    if (length <= SMALL_FRAME_BYTES || this.#isOfController(connection)) return false;
-    return !NOT_DECODED.has(this.#arena.view.getInt16(place));
+  /** Lets a connection wait if there is no memory to decode its next request. Returns whether it did. */
+  #waitsForHeap(connection: Connection, apiKey: number, length: number): boolean {
+    const share = this.#requests.memory.shareOf(apiKey, length);
+    if (share.freeBytes >= 0 || NOT_COUNTED.has(apiKey) || this.#isOfController(connection)) return false;
+    this.#withoutHeap.set(share, (this.#withoutHeap.get(share) ?? new Set<Connection>()).add(connection));
+    return true;
   }
 
   /** Controllers do not wait for slow clients. Otherwise these could end the leadership of a node. */
@@ -231,7 +243,7 @@ export class Dispatcher {
       // A stranger is nobody whose quota could be charged.
       if (api.image.quotas.isEmpty || connection.isStranger) api.handlers.of(header.apiKey).handle(request, api);
       else api.handleWithQuotas(request);
-      if (!isProduce && header.apiKey !== ApiKey.Fetch) api.countDecoded(request);
+      if (!isProduce && !NOT_COUNTED.has(header.apiKey)) api.countDecoded(request);
     }
     api.handled(request);
     this.#stage.endRequest();
@@ -273,9 +285,10 @@ function describeEarlyRequest({ name }: ApiEntry, principal: string): string {
 }
 
 const REQUESTS_A_TURN = 256;
-const SMALL_FRAME_BYTES = 1024;
-/** Requests that the receiving shard does not decode into objects. */
-const NOT_DECODED: ReadonlySet<number> = new Set([
+/** Requests that the receiving shard does not keep as objects, or that have a limit of their own. */
+const NOT_COUNTED: ReadonlySet<number> = new Set([
+  ApiKey.SaslHandshake,
+  ApiKey.SaslAuthenticate,
   ApiKey.Fetch,
   ApiKey.OffsetCommit,
   ApiKey.TxnOffsetCommit,

@@ -1,24 +1,29 @@
-import type { Request } from '../api/request.ts';
+import type { DecodedShare, Request } from '../api/request.ts';
+import { apiTable } from '../api/table.ts';
 
 /**
  * Counts the heap that unfinished requests hold. The arena bounds their frames, but a decoded request can be a hundred
  * times as large as its frame, and a response any multiple of it. Produce and Fetch have limits of their own.
  */
 export class RequestMemory {
-  #decodedBytes = 0;
+  readonly #ofLarge: DecodedShare = { freeBytes: LARGE_REQUESTS_BYTES_MAX };
+  /** By API. Requests that wait for a dead node must not keep out those that do not need it. */
+  readonly #ofSmall = new Map<number, DecodedShare>(
+    [...apiTable.keys()].map((key) => [key, { freeBytes: SMALL_REQUESTS_BYTES_MAX }]),
+  );
   #responseBytes = 0;
 
-  /** True while no further large request may be decoded. */
-  get isCrowded(): boolean {
-    return this.#decodedBytes > DECODED_BYTES_MAX;
+  /** Returns the share against which a request counts. None may be decoded while its share is overdrawn. */
+  shareOf(apiKey: number, frameBytes: number): DecodedShare {
+    return frameBytes > SMALL_FRAME_BYTES ? this.#ofLarge : (this.#ofSmall.get(apiKey) ?? this.#ofLarge);
   }
 
   /** Counts a request that keeps this many decoded elements, and the texts of this many bytes, until it is answered. */
-  holdDecoded(request: Request, elements: number, textBytes = 0): void {
+  holdDecoded(request: Request, share: DecodedShare, elements: number, textBytes = 0): void {
     // One character beyond Latin-1 makes each character of its string take two bytes.
-    const bytes = Math.max(elements * ELEMENT_BYTES, 2 * textBytes);
-    request.decodedBytes += bytes;
-    this.#decodedBytes += bytes;
+    request.decodedBytes = Math.max(elements * ELEMENT_BYTES, 2 * textBytes);
+    request.decodedShare = share;
+    share.freeBytes -= request.decodedBytes;
   }
 
   /** Counts more memory for the response of a request. Returns false if the response must be given up. */
@@ -31,7 +36,7 @@ export class RequestMemory {
   }
 
   release(request: Request): void {
-    this.#decodedBytes -= request.decodedBytes;
+    if (request.decodedBytes > 0) request.decodedShare!.freeBytes += request.decodedBytes;
     this.#responseBytes -= Math.max(0, request.heldResponseBytes - FREE_RESPONSE_BYTES);
     request.decodedBytes = 0;
     request.heldResponseBytes = 0;
@@ -40,7 +45,9 @@ export class RequestMemory {
 
 /** An element of an array in a request, with its place in the response. */
 const ELEMENT_BYTES = 256;
-const DECODED_BYTES_MAX = 128 * 1024 * 1024;
+const SMALL_FRAME_BYTES = 1024;
+const SMALL_REQUESTS_BYTES_MAX = 8 * 1024 * 1024;
+const LARGE_REQUESTS_BYTES_MAX = 128 * 1024 * 1024;
 const RESPONSE_BYTES_MAX = 256 * 1024 * 1024;
 /** A response up to this size is never given up because of others. */
 const FREE_RESPONSE_BYTES = 1024 * 1024;

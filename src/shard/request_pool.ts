@@ -27,8 +27,8 @@ export class RequestPool {
   }
 
   /** Returns null if the maximum number of requests is taken. */
-  take(): Request | null {
-    if (this.#free.length === 0 && this.#all.length === REQUESTS_MAX) return null;
+  take(isProduce = false): Request | null {
+    if (this.inUse >= (isProduce ? REQUESTS_MAX - RESERVED : REQUESTS_MAX)) return null;
     const request = this.#free.pop() ?? this.#create();
     request.isOut = true;
     return request;
@@ -53,4 +53,6 @@ export class RequestPool {
 
 /** Maximum number of requests of one shard at the same time. */
 const REQUESTS_MAX = 65_536;
+/** Produce requests leave so many to others. They can wait for minutes, and only the requests of other nodes end that. */
+const RESERVED = 8192;
 const RESPONSE_BYTES_KEPT = 4096;

@@ -5,8 +5,7 @@ import type { ResponseMemory, ApiHost, HostView, LogDirectoryView, NodeView, Pau
 import type { MeteredCodecs } from '../api/metered_codecs.ts';
 import type { ReplicationQuota } from '../api/fetch/replication_quota.ts';
 import type { ClientQuotas } from '../api/quotas/client_quotas.ts';
-import type { Request } from '../api/request.ts';
-import { apiTable } from '../api/table.ts';
+import type { DecodedShare, Request } from '../api/request.ts';
 import { assert } from '../base/assert.ts';
 import { ByteReader, type ByteWriter } from '../base/bytes.ts';
 import { empty } from '../base/empty.ts';
@@ -207,13 +206,21 @@ export class Requests implements ApiHost, AppendSink {
     return this.memory.holdResponse(request, bytes);
   }
 
-  /** Counts what the handler that has just returned has decoded, if the request is not answered yet. */
+  holdDecoded(request: Request): boolean {
+    if (this.#shareOf(request).freeBytes < 0) return false;
+    this.countDecoded(request);
+    return true;
+  }
+
+  /** Counts what the handler has just decoded, if the request is not answered yet. */
   countDecoded(request: Request): void {
     const { end, elementsRead } = this.#body;
-    if (request.done || end !== request.bodyEnd) return;
-    // A request for control keeps all its texts, and can wait half a minute before anybody checks its permissions.
-    const keptBytes = apiTable.get(request.apiKey)!.executes === 'control' ? end - request.bodyStart : 0;
-    this.memory.holdDecoded(request, elementsRead, keptBytes);
+    if (request.done || request.decodedBytes > 0 || end !== request.bodyEnd) return;
+    this.memory.holdDecoded(request, this.#shareOf(request), elementsRead, end - request.bodyStart);
+  }
+
+  #shareOf({ apiKey, bodyEnd, framePlace }: Request): DecodedShare {
+    return this.memory.shareOf(apiKey, bodyEnd - framePlace);
   }
 
   pause(request: Request): void {

@@ -401,7 +401,10 @@ export class Shard implements ChannelHandler {
       wakeUnlessInTurn: this.#wakeUnlessInTurn,
       crowded: this.#runTurn,
       retire: (connection) => this.#requests.retire(connection),
-      abandon: (connection) => this.#requests.abandon(connection),
+      abandon: (connection) => {
+        this.#dispatcher.forget(connection);
+        this.#requests.abandon(connection);
+      },
       stopWaiting: (connection) => this.#requests.stopWaiting(connection),
     };
   }

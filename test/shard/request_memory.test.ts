@@ -4,14 +4,22 @@ import { test } from 'node:test';
 import type { Request } from '../../src/api/request.ts';
 import { codecOf } from '../../src/protocol/codec.ts';
 import { listOffsetsRequest } from '../../src/protocol/schema/02_list_offsets.ts';
+import { offsetCommitRequest } from '../../src/protocol/schema/08_offset_commit.ts';
+import { syncGroupRequest } from '../../src/protocol/schema/14_sync_group.ts';
 import { describeGroupsRequest, describeGroupsResponse } from '../../src/protocol/schema/15_describe_groups.ts';
 import { describeConfigsRequest } from '../../src/protocol/schema/32_describe_configs.ts';
 import { electLeadersRequest } from '../../src/protocol/schema/43_elect_leaders.ts';
 import { describeProducersRequest } from '../../src/protocol/schema/61_describe_producers.ts';
+import { ALLOW_ALL, type Authorizer } from '../../src/security/authorizer/authorizer.ts';
 import { SteppedRequests } from '../../src/shard/stepped_requests.ts';
-import { frameOf, SmallShard, splitResponses, TOPIC } from './small_shard.ts';
+import { frameOf, HERE, produceFrame, SmallShard, splitResponses, TOPIC } from './small_shard.ts';
 
 const MIB = 1024 * 1024;
+const authorizer: Authorizer = {
+  ...ALLOW_ALL,
+  isEnabled: true,
+  allows: (_session, _operation, _resource, name) => name !== 'denied',
+};
 
 function times<Value>(count: number, make: (index: number) => Value): Value[] {
   return Array.from({ length: count }, (_, index) => make(index));
@@ -79,8 +87,7 @@ test('long responses share one limit, which short ones do not feel', () => {
 
 test('while decoded requests fill their share of the heap, large requests wait and small ones pass', () => {
   const shard = new SmallShard();
-  const other = { decodedBytes: 0, heldResponseBytes: 0 } as Request;
-  shard.requests.memory.holdDecoded(other, 524_000);
+  shard.heapOfLarge.freeBytes = 70_000;
   const topicPartitions = [{ topic: TOPIC, partitions: times(1_000, (index) => index) }];
   send(shard, frameOf(electLeadersRequest, 2, 1, { topicPartitions }));
   const waiting = shard.connect();
@@ -94,13 +101,75 @@ test('while decoded requests fill their share of the heap, large requests wait a
 
 test('the texts of a request that waits for the controller count too', () => {
   const shard = new SmallShard();
-  const { memory } = shard.requests;
-  memory.holdDecoded({ decodedBytes: 0 } as Request, 524_200);
+  shard.heapOfLarge.freeBytes = 22_000;
   send(shard, frameOf(electLeadersRequest, 2, 1, { topicPartitions: [{ topic: 't'.repeat(20_000), partitions: [] }] }));
-  ok(memory.isCrowded);
+  ok(shard.heapOfLarge.freeBytes < 0);
   shard.calls[0]!.fail();
   shard.settle();
-  equal(memory.isCrowded, false);
+  equal(shard.heapOfLarge.freeBytes, 22_000);
+});
+
+test('so do the texts of a request that waits for a shard', () => {
+  const shard = new SmallShard({ execute: () => {} });
+  shard.heapOfLarge.freeBytes = 22_000;
+  send(shard, frameOf(describeGroupsRequest, 0, 1, { groups: ['g'.repeat(20_000)] }));
+  ok(shard.heapOfLarge.freeBytes < 0);
+});
+
+test('small requests that wait keep out only those of their own API', () => {
+  const shard = new SmallShard();
+  const frame = frameOf(electLeadersRequest, 2, 1, {
+    topicPartitions: times(300, () => ({ topic: '', partitions: [] })),
+  });
+  times(120, () => send(shard, frame));
+  equal(shard.calls.length, 110);
+  deepEqual([send(shard, describeConfigs(1)), send(shard, describeConfigs(200))], [1, 1]);
+  shard.calls[0]!.fail();
+  shard.settle();
+  shard.settle();
+  equal(shard.calls.length, 111);
+});
+
+test('a connection that closes while it waits for memory is forgotten', (t) => {
+  const shard = new SmallShard();
+  shard.heapOfLarge.freeBytes = -1;
+  send(shard, describeConfigs(200));
+  shard.connections.byId(1)!.closed('ECONNRESET');
+  const run = t.mock.method(shard.connections, 'run');
+  shard.heapOfLarge.freeBytes = 0;
+  shard.turn();
+  equal(run.mock.callCount(), 0);
+});
+
+test('a SyncGroup that is decoded only for the authorizer keeps out nobody while it waits', () => {
+  const shard = new SmallShard({ authorizer, execute: () => {} });
+  shard.heapOfLarge.freeBytes = 0;
+  const assignments = times(500, () => ({ memberId: '', assignment: new Uint8Array() }));
+  send(shard, frameOf(syncGroupRequest, 1, 1, { groupId: 'g', generationId: 1, memberId: 'm', assignments }));
+  equal(send(shard, describeConfigs(200)), 1);
+});
+
+test('a commit that keeps denied topics in memory needs space for them, and others do not', () => {
+  let calls = 0;
+  const shard = new SmallShard({ authorizer, execute: () => calls++ });
+  shard.heapOfLarge.freeBytes = 0;
+  const partitions = times(100, (partitionIndex) => ({ partitionIndex, committedOffset: 1, committedMetadata: '' }));
+  for (const other of ['denied', 'denied', 'allowed']) {
+    const topics = [TOPIC, other].map((name) => ({ name, partitions }));
+    send(shard, frameOf(offsetCommitRequest, 5, 1, { groupId: 'g', memberId: '', topics }));
+  }
+  equal(calls, 2);
+  match(shard.rejections.join(), /while memory is short/);
+});
+
+test('Produce leaves the last requests of the pool to other APIs', (t) => {
+  const shard = new SmallShard();
+  t.mock.getter(shard.pool, 'inUse', () => 60_000);
+  const [producer, other] = [shard.connect(), shard.connect()];
+  producer.deliver(produceFrame(1, [HERE], -1));
+  other.deliver(describeConfigs(1));
+  times(3, () => shard.turn());
+  deepEqual([shard.appendsHere.length, splitResponses(other.takeSent()).length], [0, 1]);
 });
 
 test('of many long requests only a few go far at a time, and a short one does not wait for them', () => {

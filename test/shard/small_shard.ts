@@ -31,7 +31,7 @@ import { ATTRIBUTES_AT, CURRENT_MAGIC, LENGTH_AT, LOG_OVERHEAD, MAGIC_AT } from 
 import { produceRequest, produceResponse } from '../../src/protocol/schema/00_produce.ts';
 import type { Encodable, Fields, Message } from '../../src/protocol/schema_language.ts';
 import { AuditLog } from '../../src/security/audit_log.ts';
-import { ALLOW_ALL } from '../../src/security/authorizer/authorizer.ts';
+import { ALLOW_ALL, type Authorizer } from '../../src/security/authorizer/authorizer.ts';
 import type { SaslListener } from '../../src/security/sasl/sasl_listener.ts';
 import { Responses } from '../../src/shard/network/responses.ts';
 import { AppendRouter, RemoteAppends } from '../../src/shard/append_routing.ts';
@@ -120,8 +120,14 @@ export class SmallShard implements ChannelHandler {
   readonly #control: ThreadMemory;
   readonly #controlCalls: ThreadCalls;
 
+  /** The memory for decoded requests of more than 1 KiB. */
+  get heapOfLarge(): { freeBytes: number } {
+    return this.requests.memory.shareOf(-1, Infinity);
+  }
+
   constructor(
     overrides: {
+      readonly authorizer?: Authorizer;
       readonly reader?: LogReader;
       readonly ringBytes?: number;
       readonly saslListeners?: readonly SaslListener[];
@@ -182,6 +188,7 @@ export class SmallShard implements ChannelHandler {
       },
       abandoned: (connection) => {
         this.closed++;
+        this.#dispatcher.forget(connection);
         this.requests.abandon(connection);
       },
       listenerName: () => 'PLAINTEXT',
@@ -231,7 +238,7 @@ export class SmallShard implements ChannelHandler {
       trafficBlocks: [],
       timing: new RequestTiming(memory.requestTimes, 1, clock),
       audit: new AuditLog({ info() {}, warn() {}, error() {} }, clock),
-      authorizer: ALLOW_ALL,
+      authorizer: overrides.authorizer ?? ALLOW_ALL,
       tokenHmacOf: null,
       shards: 2,
       thread: 1,

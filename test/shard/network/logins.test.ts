@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Request } from '../../../src/api/request.ts';
 import type { ListenerSasl } from '../../../src/config/sasl_config.ts';
 import { ErrorCode } from '../../../src/protocol/errors.ts';
 import { fetchRequest } from '../../../src/protocol/schema/01_fetch.ts';
@@ -260,6 +259,6 @@ test('a listener without SASL rejects both requests, and stays usable', () => {
 test('a long token, as of OAuth or Kerberos, does not wait for the memory of other requests', () => {
   const password = 'p'.repeat(2000);
   const shard = new SecureShard({ mechanisms: [mechanism('PLAIN', { user_alice: password })] });
-  shard.requests.memory.holdDecoded({ decodedBytes: 0 } as Request, 600_000);
+  shard.heapOfLarge.freeBytes = -1;
   assert.deepEqual(shard.send(shard.connect(), handshake(), authenticate(`\0alice\0${password}`)).map(errorOf), [0, 0]);
 });
