@@ -60,6 +60,19 @@ test('a range has the bytes that a read returns, and ends at the same position',
   check();
 });
 
+test('a read goes on behind a range whose limit was inside a batch', () => {
+  const { machine } = filled();
+  const row = machine.snapshot();
+  const reader = machine.reader();
+  const from = new ReadPosition();
+  const result = new ReadResult();
+  assert.equal(reader.locate(row, 110, null, from), 'found');
+  from.isLookedUp = false;
+  reader.range(row, from, 115, 1000, result)!.release();
+  assert.equal(reader.read(row, result.next, 120, readMemory(1000), 0, 1000, new ReadResult()), 'found');
+  assert.equal(result.next.offset, 114);
+});
+
 test('there is no range if the disk would have to be asked, or if the log has changed', () => {
   const { machine, log } = filled();
   const row = machine.snapshot();
