@@ -19,6 +19,7 @@ import { IndexSearch } from './index_search.ts';
 import { relativeOffsetLimit } from './log_config.ts';
 import { LogFailure } from './log_failure.ts';
 import type { OpenSegment, OpenSegments } from './open_segments.ts';
+import { storedOffsetAt } from './stored_offset.ts';
 
 /** What all readers of one thread share. */
 export interface ReaderContext {
@@ -87,6 +88,8 @@ export class BatchFinder implements DiskOperation {
   #isInIndex = false;
   /** The offset that is looked up in the index. */
   #anchor = 0;
+  /** The offset of the index entry that was found for it. */
+  #indexedOffset = 0;
   #targetOffset = 0;
   #targetTimestamp = -Infinity;
   #targetPosition = Infinity;
@@ -186,7 +189,7 @@ export class BatchFinder implements DiskOperation {
         ? indexTails.floorPosition(logNumber, position)
         : indexTails.floorOffset(logNumber, relativeOffset);
       if (indexTails.baseOffset === this.entry.baseOffset) {
-        if (inTail) return this.#scanFrom(indexTails.position);
+        if (inTail) return this.#scanFromEntry(indexTails);
         filed = indexTails.offsetEntriesFiled;
         if (filed === 0) return this.#scanFrom(0);
       }
@@ -212,7 +215,12 @@ export class BatchFinder implements DiskOperation {
 
   #indexDone(): boolean {
     const isEntry = this.#search.relativeOffset > 0 && this.#search.position > 0;
-    return this.#scanFrom(isEntry ? this.#search.position : 0);
+    return isEntry ? this.#scanFromEntry(this.#search) : this.#scanFrom(0);
+  }
+
+  #scanFromEntry({ relativeOffset, position }: IndexSearch | IndexTailReader): boolean {
+    this.#indexedOffset = this.entry.baseOffset + relativeOffset;
+    return this.#scanFrom(position);
   }
 
   #scanFrom(position: number, isKnown = false): boolean {
@@ -242,14 +250,24 @@ export class BatchFinder implements DiskOperation {
       if (!isPlausibleHeader(this.#view, at, known, this.limit - this.#next, this.#offsetMin)) return this.#notABatch();
       const lastOffset = batchLastOffset(this.#view, at);
       const baseOffset = int64At(this.#view, at);
-      // An index entry leads to a batch that ends at or below the anchor. A batch that begins above it means a wrong
-      // entry.
-      if (this.#next === this.#startedAt && this.#next > 0 && baseOffset > this.#anchor) return this.#notABatch();
+      if (this.#next === this.#startedAt && this.#next > 0) {
+        // An index entry leads to a batch that ends at or below the anchor. A batch that begins above it means a wrong
+        // entry.
+        if (baseOffset > this.#anchor) return this.#notABatch();
+        // The batch lacks the offset that its entry promises. Either its offset is damaged, or Apache Kafka has made one
+        // entry for several batches. The batch before it tells which.
+        if (
+          lastOffset < this.#targetOffset &&
+          this.#indexedOffset === this.#targetOffset &&
+          this.#anchor === this.#targetOffset
+        ) {
+          this.#anchor--;
+          return this.#byIndex();
+        }
+      }
       const bytes = sizeOf(this.#view, at);
       const maxTimestamp = batchMaxTimestamp(this.#view, at);
-      // If the last offset is damaged, the count still leads to the batch. The read then finds its checksum wrong.
-      const records = batchIsLegacy(this.#view, at) ? 1 : recordCountOf(this.#view, at);
-      const reachesTarget = Math.max(lastOffset, baseOffset + records - 1) >= this.#targetOffset;
+      const reachesTarget = lastOffset >= this.#targetOffset || this.#countReachesTarget(at, baseOffset, bytes);
       const isWanted = reachesTarget && maxTimestamp >= this.#targetTimestamp;
       if (isWanted || this.#next + bytes > this.#targetPosition) {
         this.batchPosition = this.#next;
@@ -267,6 +285,16 @@ export class BatchFinder implements DiskOperation {
       this.#next += bytes;
     }
     return this.#readHeads();
+  }
+
+  /**
+   * If the last offset of a batch is damaged, its record count still leads to it, and the read then finds its checksum
+   * wrong. If the count is damaged instead, the next batch begins at or below the target.
+   */
+  #countReachesTarget(at: number, baseOffset: number, bytes: number): boolean {
+    const target = this.#targetOffset;
+    if (batchIsLegacy(this.#view, at) || baseOffset + recordCountOf(this.#view, at) <= target) return false;
+    return this.#next + bytes === this.limit || storedOffsetAt(this.file, this.#next + bytes) > target;
   }
 
   #segmentDone(): boolean {

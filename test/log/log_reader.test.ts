@@ -6,7 +6,7 @@ import type { ReadStatus } from '../../src/log/read_position.ts';
 import { RecentReads } from '../../src/log/read_policy.ts';
 import type { ReadPolicy } from '../../src/log/read_policy.ts';
 import { segmentPath } from '../../src/log/segment_names.ts';
-import { LAST_OFFSET_DELTA_AT } from '../../src/protocol/record_batch.ts';
+import { LAST_OFFSET_DELTA_AT, RECORD_COUNT_AT } from '../../src/protocol/record_batch.ts';
 import { realCodecs } from '../platform/real_codecs.ts';
 import { inArena, makeBatch } from './batches.ts';
 import { concatenated, directory, LogMachine, readAll, readMemory } from './log_machine.ts';
@@ -303,6 +303,25 @@ test('a reader that begins inside a batch does not skip it because its last offs
   const { machine } = filled();
   machine.storage.file(segmentPath(directory, 0, '.log'))!.flipBit(LAST_OFFSET_DELTA_AT + 3, 0);
   assert.throws(() => readAll(machine, machine.reader(), 1), /wrong checksum/);
+});
+
+test('a reader does not skip a batch whose offset is too low, even if the index leads right to it', () => {
+  const { machine, log, batches } = filled();
+  for (const { baseOffset, nextOffset } of [log.segments[1]!, log.segments.at(-1)!]) {
+    const file = machine.storage.file(segmentPath(directory, baseOffset, '.log'))!;
+    for (let offset = baseOffset, position = 0; offset < nextOffset; offset += 2, position += batches[0]!.length) {
+      const lowestBit = Math.log2(offset & -offset);
+      file.flipBit(position + 7, lowestBit);
+      assert.throws(() => readAll(machine, machine.reader(), offset + 1), /no valid batch/);
+      file.flipBit(position + 7, lowestBit);
+    }
+  }
+});
+
+test('the batches behind one with a damaged record count can be read', () => {
+  const { machine, batches } = filled();
+  machine.storage.file(segmentPath(directory, 0, '.log'))!.flipBit(RECORD_COUNT_AT + 3, 4);
+  assert.deepEqual(readAll(machine, machine.reader(), 2), concatenated(batches.slice(1)));
 });
 
 test('after a disk error, the next read works again', () => {
