@@ -244,6 +244,7 @@ export class Dispatcher {
       if (api.image.quotas.isEmpty || connection.isStranger) api.handlers.of(header.apiKey).handle(request, api);
       else api.handleWithQuotas(request);
       if (!isProduce && !NOT_COUNTED.has(header.apiKey)) api.countDecoded(request);
+      if (isProduce && !connection.hasPausedRequest) api.countProduce(request);
     }
     api.handled(request);
     this.#stage.endRequest();

@@ -219,6 +219,12 @@ export class Requests implements ApiHost, AppendSink {
     this.memory.holdDecoded(request, this.#shareOf(request), elementsRead, end - request.bodyStart);
   }
 
+  /** Counts a Produce request that has handed out all its batches. Without space, it times out at once. */
+  countProduce(request: Request): void {
+    if (request.done || request.acks !== -1 || this.memory.holdProduce(request)) return;
+    this.handlers.produce.expire(request, this);
+  }
+
   #shareOf({ apiKey, bodyEnd, framePlace }: Request): DecodedShare {
     return this.memory.shareOf(apiKey, bodyEnd - framePlace);
   }
@@ -251,6 +257,8 @@ export class Requests implements ApiHost, AppendSink {
       if (!isFinished) continue;
       const connection = request.origin as Connection;
       connection.hasPausedRequest = false;
+      if (request.isAbandoned) this.#dropResponse(request);
+      else this.countProduce(request);
       this.handled(request);
       this.returned(request);
       run(connection);
@@ -475,8 +483,17 @@ export class Requests implements ApiHost, AppendSink {
     const request = connection.oldest!;
     if (connection.isOpen && !request.closes) this.#options.timing.sent(request, connection.id, this.nowMs);
     connection.shift();
-    if (request.parts > 0) request.isAbandoned = true;
-    else this.#recycle(request);
+    if (request.parts === 0) return this.#recycle(request);
+    request.isAbandoned = true;
+    if (request.apiKey === ApiKey.Produce && request.decodedBytes > 0) this.#dropResponse(request);
+  }
+
+  /** Frees the response of an abandoned Produce request, whose appends can wait for minutes. */
+  #dropResponse(request: Request): void {
+    request.done = true;
+    request.details = null;
+    request.response.shrink(256);
+    this.memory.release(request);
   }
 
   /** Abandons all requests of a closed connection. */

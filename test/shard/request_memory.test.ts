@@ -3,6 +3,7 @@ import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Request } from '../../src/api/request.ts';
 import { codecOf } from '../../src/protocol/codec.ts';
+import { ErrorCode } from '../../src/protocol/errors.ts';
 import { listOffsetsRequest } from '../../src/protocol/schema/02_list_offsets.ts';
 import { offsetCommitRequest } from '../../src/protocol/schema/08_offset_commit.ts';
 import { syncGroupRequest } from '../../src/protocol/schema/14_sync_group.ts';
@@ -12,7 +13,16 @@ import { electLeadersRequest } from '../../src/protocol/schema/43_elect_leaders.
 import { describeProducersRequest } from '../../src/protocol/schema/61_describe_producers.ts';
 import { ALLOW_ALL, type Authorizer } from '../../src/security/authorizer/authorizer.ts';
 import { SteppedRequests } from '../../src/shard/stepped_requests.ts';
-import { frameOf, HERE, produceFrame, SmallShard, splitResponses, TOPIC } from './small_shard.ts';
+import {
+  answerNext,
+  frameOf,
+  HERE,
+  produceFrame,
+  produceOutcomes,
+  SmallShard,
+  splitResponses,
+  TOPIC,
+} from './small_shard.ts';
 
 const MIB = 1024 * 1024;
 const authorizer: Authorizer = {
@@ -160,6 +170,24 @@ test('a commit that keeps denied topics in memory needs space for them, and othe
   }
   equal(calls, 2);
   match(shard.rejections.join(), /while memory is short/);
+});
+
+test('a long Produce response waits only while there is space, and is freed when nobody will read it', () => {
+  const shard = new SmallShard();
+  shard.requests.memory.holdProduce({ response: { position: 128 * MIB - 10_000 }, details: null } as Request);
+  const produce = (unknownPartitions: number): number | undefined => {
+    const client = shard.connect();
+    client.deliver(produceFrame(1, [HERE, ...times(unknownPartitions, () => 99)], -1));
+    shard.settle();
+    return produceOutcomes(client.takeSent())[0]?.partitions[0]![1];
+  };
+  deepEqual([produce(200), produce(200), produce(0)], [undefined, ErrorCode.REQUEST_TIMED_OUT, undefined]);
+  shard.connections.byId(1)!.closed('ECONNRESET');
+  ok(shard.pool.at(0).response.bytes.length < 4096);
+  equal(produce(200), undefined);
+  times(4, () => answerNext(shard.appendsHere, ErrorCode.NONE, 0));
+  shard.settle();
+  shard.assertIdle();
 });
 
 test('Produce leaves the last requests of the pool to other APIs', (t) => {
