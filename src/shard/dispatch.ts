@@ -147,7 +147,7 @@ export class Dispatcher {
       const isHeartbeat = apiKey === ApiKey.ConsumerGroupHeartbeat || apiKey === ApiKey.StreamsGroupHeartbeat;
       if (isHeartbeat && !this.#heartbeats.admit(connection)) return;
       const mustWait = begun === REQUESTS_A_TURN || (isLogin && this.#loginWork.isTurnUsed);
-      const request = mustWait ? null : this.#pool.take(isProduce);
+      const request = mustWait ? null : this.#pool.take(apiKey);
       if (request === null) {
         this.#connections.run(connection);
         return;

@@ -1,6 +1,7 @@
 import { assert } from '../base/assert.ts';
 import type { EncodeText } from '../base/bytes.ts';
 import { Request } from '../api/request.ts';
+import { ApiKey } from '../protocol/api_keys.ts';
 
 /**
  * The request objects of one shard. An object returns to the pool when its response is sent or no longer wanted, and
@@ -27,8 +28,8 @@ export class RequestPool {
   }
 
   /** Returns null if the maximum number of requests is taken. */
-  take(isProduce = false): Request | null {
-    if (this.inUse >= (isProduce ? REQUESTS_MAX - RESERVED : REQUESTS_MAX)) return null;
+  take(apiKey = -1): Request | null {
+    if (this.inUse >= REQUESTS_MAX - leftToOthers(apiKey)) return null;
     const request = this.#free.pop() ?? this.#create();
     request.isOut = true;
     return request;
@@ -51,8 +52,12 @@ export class RequestPool {
   }
 }
 
+/** These requests can wait for minutes, even after their clients have left. They must not silence the shard. */
+function leftToOthers(apiKey: number): number {
+  if (apiKey === ApiKey.Produce) return 8192;
+  return apiKey === ApiKey.JoinGroup || apiKey === ApiKey.SyncGroup ? 16_384 : 0;
+}
+
 /** Maximum number of requests of one shard at the same time. */
 const REQUESTS_MAX = 65_536;
-/** Produce requests leave so many to others. They can wait for minutes, and only the requests of other nodes end that. */
-const RESERVED = 8192;
 const RESPONSE_BYTES_KEPT = 4096;

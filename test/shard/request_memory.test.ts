@@ -2,6 +2,7 @@
 import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Request } from '../../src/api/request.ts';
+import { ApiKey } from '../../src/protocol/api_keys.ts';
 import { codecOf } from '../../src/protocol/codec.ts';
 import { ErrorCode } from '../../src/protocol/errors.ts';
 import { listOffsetsRequest } from '../../src/protocol/schema/02_list_offsets.ts';
@@ -198,6 +199,13 @@ test('Produce leaves the last requests of the pool to other APIs', (t) => {
   other.deliver(describeConfigs(1));
   times(3, () => shard.turn());
   deepEqual([shard.appendsHere.length, splitResponses(other.takeSent()).length], [0, 1]);
+});
+
+test('members that wait for a rebalance leave requests to producers', (t) => {
+  const { pool } = new SmallShard();
+  t.mock.getter(pool, 'inUse', () => 50_000);
+  const taken = [ApiKey.JoinGroup, ApiKey.SyncGroup, ApiKey.Produce].map((apiKey) => pool.take(apiKey) !== null);
+  deepEqual(taken, [false, false, true]);
 });
 
 test('of many long requests only a few go far at a time, and a short one does not wait for them', () => {
