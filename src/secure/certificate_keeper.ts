@@ -54,13 +54,13 @@ export class CertificateKeeper {
 
   async #begin(): Promise<string | null> {
     const { clock, log } = this.#ports;
-    const { token, attemptsMax, keepsTrying } = this.#config.joining!;
+    const { attemptsMax, keepsTrying } = this.#config.joining!;
     const facts = readNodeFacts(this.#ports, this.#config);
     if (typeof facts === 'string') return facts;
     if (this.authority === null && this.#files.areDamaged) {
       log.warn(DAMAGED, { files: `${this.#files.nodePath}, ${this.#files.authorityPath}` });
     }
-    if (this.authority === null && token === null && this.#files.read() === null) return NO_MEANS;
+    if (this.authority === null && this.#usableToken(facts) === null && this.#files.read() === null) return NO_MEANS;
     const mixed = facts.isFormatted && !this.#files.exist ? await plainPeersProblem(facts.controllers) : null;
     if (mixed !== null) return mixed;
     const former = this.#files.read()?.trusted;
@@ -128,10 +128,11 @@ export class CertificateKeeper {
     return why === null ? null : { why, isRefusal: true };
   }
 
-  async #ask({ controllers }: NodeFacts, wish: Wish): Promise<Issued | NotIssued> {
+  async #ask(facts: NodeFacts, wish: Wish): Promise<Issued | NotIssued> {
     const { digests, kernels } = this.#ports;
     const ports = { digests, encodeText: (text: string) => kernels.encodeText(text) };
-    const { token, pins } = this.#config.joining!;
+    const { pins } = this.#config.joining!;
+    const token = this.#usableToken(facts);
     const tls = this.#config.links.toControllers.tls!;
     const present = this.#files.read();
     const needsToken = token !== null && this.#leftMs <= LEFT_MS_MIN;
@@ -143,7 +144,7 @@ export class CertificateKeeper {
     const reasons = new Map<string, string[]>();
     let isRefusal = false;
     for (const question of questions) {
-      for (const controller of controllers) {
+      for (const controller of facts.controllers) {
         const outcome = await question(controller, wish);
         if (!('why' in outcome)) return outcome;
         reasons.set(outcome.why, [...(reasons.get(outcome.why) ?? []), addressText(controller)]);
@@ -152,6 +153,14 @@ export class CertificateKeeper {
     }
     const texts = [...reasons].map(([why, at]) => `${at.length > 1 ? 'each of ' : ''}${at.join(', ')} ${why}`);
     return { why: questions.length === 0 ? NO_MEANS : texts.join('; '), isRefusal };
+  }
+
+  /**
+   * With a token, the node takes its authority from any server that knows the token. A member must not, because its token may
+   * have leaked since. Its own cluster would reject the request anyway.
+   */
+  #usableToken({ isMember }: NodeFacts): string | null {
+    return isMember ? null : this.#config.joining!.token;
   }
 
   /** How long the present certificate is still valid. */
@@ -181,5 +190,5 @@ const OTHER_SECRET =
 const DAMAGED =
   'a certificate file of this node is damaged or cannot be read; restore it, or start the node once with millrace.cluster.secret';
 const NO_MEANS =
-  'With millrace.secure, a node that has no certificate yet needs millrace.cluster.secret. A new node can have ' +
+  'With millrace.secure, a node that has no certificate needs millrace.cluster.secret for one start. Only a new node can have ' +
   'millrace.join.token instead.';

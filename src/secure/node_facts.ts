@@ -11,6 +11,8 @@ export interface NodeFacts {
   readonly directoryId: Uuid;
   /** Whether the node belongs to a cluster already. */
   readonly isFormatted: boolean;
+  /** Whether the node has formed or joined its cluster by seeds. */
+  readonly isMember: boolean;
   /** The names under which its certificate serves. */
   readonly hosts: readonly string[];
   /** The seeds, and the controllers that the node has learned of when it joined. */
@@ -40,6 +42,7 @@ export function readNodeFacts(ports: StoragePorts, config: NodeConfig): NodeFact
   return {
     directoryId,
     isFormatted: knownId !== null,
+    isMember: membership !== null,
     hosts: [
       ...new Set([...named.filter((host) => !isEveryAddress(host)), ...secure!.hosts, 'localhost', '127.0.0.1', '::1']),
     ],

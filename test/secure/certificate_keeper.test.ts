@@ -1,7 +1,10 @@
 import { deepEqual, equal, match, notEqual, ok } from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer, type AddressInfo } from 'node:net';
 import { test, type TestContext } from 'node:test';
+import type { Uuid } from '../../src/base/uuid.ts';
 import { createClock } from '../../src/platform/clock.ts';
 import { createDigests } from '../../src/platform/digests.ts';
 import { createDisk } from '../../src/platform/disk/disk.ts';
@@ -10,6 +13,7 @@ import { diskOptions } from '../../src/machine.ts';
 import { allocatePoolBudget } from '../../src/platform/disk/pool_budget.ts';
 import { certificateFilesIn } from '../../src/secure/certificate_files.ts';
 import { CertificateKeeper } from '../../src/secure/certificate_keeper.ts';
+import { encodeMembership, MEMBERSHIP_FILE } from '../../src/seeds/joiner/membership_file.ts';
 import { resolveNode } from '../config/sources.ts';
 import { scratchDirectory } from '../platform/tls/fixtures.ts';
 import { FakeServer } from '../tools/common/fake_server.ts';
@@ -129,6 +133,32 @@ test('a certificate whose key is damaged or missing counts as none, so nothing t
 
 test('a node without secret, token and certificate does not start', async (t) => {
   match((await setUp(t, 'millrace.seeds=127.0.0.1:9093').start()) as string, /needs millrace.cluster.secret/);
+});
+
+test('a member whose certificate has expired or is lost does not use its token again', async (t) => {
+  let questions = 0;
+  await using seed = createServer((socket) => {
+    questions++;
+    socket.destroy();
+  }).listen(0, '127.0.0.1');
+  await once(seed, 'listening');
+  const address = { host: '127.0.0.1', port: (seed.address() as AddressInfo).port };
+  const { directory, files, fire, moveClock, start } = setUp(t, `millrace.seeds=127.0.0.1:${address.port}`);
+  const token = 'millrace.join.token=abcdef.0123456789abcdef';
+  await start(SECRET);
+  await start(token);
+  moveClock(91 * DAY_MS);
+  await fire();
+  equal(questions, 2, 'a new node asks with its key, and then with its token');
+
+  const ids = { clusterId: '4L6g3nShT-eMCtK--X86sw', nodeId: 2, directoryId: 'bdZd3u_BTRuI7DXw33ZEeA' as Uuid };
+  const groups = [{ topicName: '__cluster_metadata', topicId: ids.directoryId, partition: 0 }];
+  const membership = { ...ids, address, isFounder: false, topologyVersion: 1, peers: [], groups };
+  writeFileSync(`${directory}/${MEMBERSHIP_FILE}`, encodeMembership(membership));
+  await fire();
+  equal(questions, 3);
+  rmSync(files.nodePath);
+  match((await start(token)) as string, /needs millrace.cluster.secret/);
 });
 
 test('a member does not turn the option on while a seed answers in plain text', async (t) => {
