@@ -5,7 +5,7 @@ import { ErrorCode } from '../../protocol/errors.ts';
 import { sizeOf } from '../../protocol/record_batch.ts';
 import type { RowSnapshot } from '../../shared-memory/partition_table.ts';
 import { COMPARING_TOOL, type FetchPlan } from './fetch_plan.ts';
-import { inOrderOfBatches, needsOrder, skipsBatches } from './kafkajs_needs.ts';
+import { avoidsEmptyBatches, dropEmptyBatches, inOrderOfBatches, needsOrder, skipsBatches } from './kafkajs_needs.ts';
 import type { ApiHost } from '../host.ts';
 import { errorOfRead } from '../leader_check.ts';
 import type { Request, ResponsePiece } from '../request.ts';
@@ -126,6 +126,7 @@ export class FetchReading {
 
   /** Lets the kernel send the records from their file. Returns false if they must be read. */
   #takeRange(request: Request, plan: FetchPlan, at: number, space: number, host: ApiHost): boolean {
+    if (omitsEmptyBatches(plan, at, host)) return false;
     const row = this.#row;
     const result = this.#result;
     const range = host.reader.range(row, plan.positions[at]!, plan.endIn(row), space, result);
@@ -181,6 +182,7 @@ export class FetchReading {
     if (needsOrder(plan, at)) {
       plan.aborted.set(at, inOrderOfBatches(plan.aborted.get(at)!, view, start, start + result.bytes));
     }
+    if (!result.isPartial && omitsEmptyBatches(plan, at, host)) result.bytes = dropEmptyBatches(piece, result.bytes);
     // Its size was not known before, and the read brought more than the client accepts.
     const limit = this.#limit(plan, at);
     if (plan.isFirst && !result.isPartial && result.bytes > limit) {
@@ -254,6 +256,12 @@ export class FetchReading {
   #limit(plan: FetchPlan, at: number): number {
     return Math.min(Math.max(plan.maxBytesOf[at]!, 0), Math.max(plan.bytesLeft, 0));
   }
+}
+
+function omitsEmptyBatches(plan: FetchPlan, at: number, host: ApiHost): boolean {
+  if (!avoidsEmptyBatches(plan)) return false;
+  const { topic } = plan.topics[plan.topicOf[at]!]!;
+  return topic !== null && host.rulesOf(topic).isCompacted;
 }
 
 /** Returns the size of the first whole batch and of those behind it that stay within the limit. */

@@ -1,8 +1,9 @@
-/** Two choices that the protocol leaves to the broker, made as kafkajs needs them. Other clients accept them too. */
+/** Choices that the protocol leaves to the broker, made as kafkajs and kafka-go need them. Other clients accept them too. */
 import { batchIsLegacy } from '../../log/batch_header.ts';
 import { producerIdAt } from '../../log/producer_id.ts';
 import type { AbortedTransaction } from '../../log/transaction_index.ts';
-import { lastOffsetOf, PRODUCER_ID_AT, recordCountOf, sizeOf } from '../../protocol/record_batch.ts';
+import { lastOffsetOf, PRODUCER_ID_AT, recordCountOf, RECORDS_AT, sizeOf } from '../../protocol/record_batch.ts';
+import type { ResponsePiece } from '../request.ts';
 import type { FetchPlan } from './fetch_plan.ts';
 
 /**
@@ -39,14 +40,37 @@ export function inOrderOfBatches(
 
 /**
  * Returns whether the fetch should go on behind the whole batches in `[start, end)`, because compaction has left no record
- * in any of them. kafkajs advances only by records, so it would ask for the same batches for ever. It uses no sessions.
+ * in any of them. kafkajs advances only by records, so it would ask for the same batches for ever.
  */
 export function skipsBatches(plan: FetchPlan, view: DataView, start: number, end: number): boolean {
-  if (plan.version > KAFKAJS_VERSION_MAX || plan.replicaId !== -1 || plan.sessionEpoch !== -1) return false;
+  if (!avoidsEmptyBatches(plan)) return false;
   for (let batch = start; batch < end; batch += sizeOf(view, batch)) {
     if (!isEmpty(view, batch)) return false;
   }
   return start < end && plan.skips < SKIPS_MAX;
+}
+
+/** Returns whether the client may be kafkajs or kafka-go. Neither uses sessions. */
+export function avoidsEmptyBatches(plan: FetchPlan): boolean {
+  return plan.version <= KAFKAJS_VERSION_MAX && plan.replicaId === -1 && plan.sessionEpoch === -1;
+}
+
+/**
+ * Removes the batches without records from the first `length` bytes of the piece, because kafka-go panics at two in a row.
+ * The last batch always stays: it tells the client where to continue. Returns the new length.
+ */
+export function dropEmptyBatches({ bytes, view, start }: ResponsePiece, length: number): number {
+  const end = start + length;
+  let keptEnd = start;
+  for (let batch = start; batch < end;) {
+    const size = sizeOf(view, batch);
+    if (size !== RECORDS_AT || batch + size === end || !isEmpty(view, batch)) {
+      if (keptEnd < batch) bytes.copyWithin(keptEnd, batch, batch + size);
+      keptEnd += size;
+    }
+    batch += size;
+  }
+  return keptEnd - start;
 }
 
 function isEmpty(view: DataView, batch: number): boolean {

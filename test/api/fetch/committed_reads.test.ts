@@ -30,10 +30,11 @@ const SEGMENTS = [
 ];
 
 /** Starts a node that finds these segments after a crash. An entry 0 is a batch that compaction has emptied. */
-function nodeWithTransactions(segments = SEGMENTS): { small: SmallNode; firstMs: number } {
+function nodeWithTransactions(segments = SEGMENTS, policy = 'delete'): { small: SmallNode; firstMs: number } {
   const small = new SmallNode();
   const { node, world } = small;
-  const topics = [{ name: 'orders', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }];
+  const configs = [{ name: 'cleanup.policy', value: policy }];
+  const topics = [{ name: 'orders', numPartitions: 1, replicationFactor: 1, assignments: [], configs }];
   small.ask(creation, { topics });
   world.runFor(1000);
   node.kill();
@@ -123,6 +124,20 @@ test('a consumer like kafkajs gets the next records instead of only emptied batc
   assert.deepEqual(ask(12, 2).offsets, [2]);
   assert.deepEqual(ask(11, 2, { replicaId: COMPARING_TOOL }).offsets, [2]);
   assert.deepEqual(ask(11, 2, { sessionEpoch: 0 }).offsets, [2]);
+});
+
+test('a consumer like kafka-go gets an emptied batch only at the end of a response', () => {
+  const { small } = nodeWithTransactions([[1, -1, 0, 0, 2, 0, 0, -2, 0, 0]], 'compact');
+  const offsets = (version: number, fetchOffset: number, partitionMaxBytes = 100_000): number[] => {
+    const topics = [{ topic: 'orders', partitions: [{ partition: 0, fetchOffset, partitionMaxBytes }] }];
+    return summaryOf(small.ask({ ...fetch, version }, { ...fetchFrom(0), topics })).offsets;
+  };
+  assert.deepEqual(offsets(10, 0), [0, 1, 4, 7, 9]);
+  assert.deepEqual(offsets(10, 2, 70), [4]);
+  assert.deepEqual(offsets(12, 5), [5, 6, 7, 8, 9]);
+  // A fetch that continues another one could be sent from the file.
+  assert.deepEqual(offsets(10, 0, 170), [0, 1]);
+  assert.deepEqual(offsets(10, 2), [4, 7, 9]);
 });
 
 test('ListOffsets with read_committed ends at the last stable offset, which DeleteRecords takes along', () => {
