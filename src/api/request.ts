@@ -33,7 +33,7 @@ export interface ClientSoftware {
   readonly version: string;
 }
 
-/** A part of a shard's heap for decoded requests. The last request may overdraw it. */
+/** A part of a shard's heap for decoded requests, or for the responses that Produce has begun. The last request may overdraw it. */
 export interface DecodedShare {
   freeBytes: number;
 }

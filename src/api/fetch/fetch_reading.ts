@@ -5,7 +5,7 @@ import { ErrorCode } from '../../protocol/errors.ts';
 import { sizeOf } from '../../protocol/record_batch.ts';
 import type { RowSnapshot } from '../../shared-memory/partition_table.ts';
 import { COMPARING_TOOL, type FetchPlan } from './fetch_plan.ts';
-import { avoidsEmptyBatches, dropEmptyBatches, inOrderOfBatches, needsOrder, skipsBatches } from './kafkajs_needs.ts';
+import { avoidsEmptyBatches, dropEmptyBatches, inOrderOfBatches, needsOrder, skipsBatches } from './client_needs.ts';
 import type { ApiHost } from '../host.ts';
 import { errorOfRead } from '../leader_check.ts';
 import type { Request, ResponsePiece } from '../request.ts';
