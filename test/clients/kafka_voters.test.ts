@@ -39,6 +39,8 @@ describe('a quorum that Millrace leads', { skip }, () => {
     await cluster.addVoter(3);
     await cluster.start(KAFKA, joinsItself);
     await cluster.untilVotersAre(1, KAFKA, 3);
+    // The next step kills the other voters. Kafka's controller can only lead once its own log names it as a voter.
+    await cluster.node(KAFKA).line(/Latest set of voters is .*2=VoterNode.*3=VoterNode/);
     await cluster.whileLedBy('kafka', (attempt) => cluster.useAllBrokers(`led-by-the-new-voter-${attempt}`));
   });
 });
