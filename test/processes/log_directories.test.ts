@@ -111,6 +111,15 @@ class Written {
     return errorCode;
   }
 
+  /** Retries, because the broker checks for free space only now and then. */
+  async produceWhenThereIsSpace(client: WireClient, partition: number, value: string): Promise<void> {
+    for (;;) {
+      const errorCode = await this.produce(client, partition, value);
+      if (errorCode !== ErrorCode.kafkaStorageError) return assert.equal(errorCode, ErrorCode.none);
+      await pause(50);
+    }
+  }
+
   async check(client: WireClient, partition: number): Promise<void> {
     const values = (await client.readAll(topic, partition)).map(({ value }) => value.toString());
     assert.deepEqual(values, this.acknowledged[partition]);
@@ -198,18 +207,12 @@ test(
     const others = [...directories.partitionsIn(0), ...directories.partitionsIn(2)];
     // Smaller than the broker's probe for free space. Otherwise the probe could fit where a record did not.
     const value = 'x'.repeat(200_000);
-    let errorCode: number;
-    const fill = async (): Promise<number> => {
-      errorCode = ErrorCode.none;
-      for (let count = 0; count < 100 && errorCode === ErrorCode.none; count++) {
-        errorCode = await written.produce(client, full, `${count} ${value}`);
-      }
-      assert.equal(errorCode, ErrorCode.kafkaStorageError);
-      return written.produce(client, neighbour, 'small');
-    };
     // On a busy machine the broker measures its disks. That file takes space for a moment, and can make a record fail early.
-    if ((await fill()) === ErrorCode.none) await broker.line(/a log directory has space again/);
-    assert.equal(await fill(), ErrorCode.kafkaStorageError);
+    const fitting = Math.floor((8 * mebibyte) / value.length);
+    for (let count = 0; count < fitting; count++)
+      await written.produceWhenThereIsSpace(client, full, `${count} ${value}`);
+    assert.equal(await written.produce(client, full, value), ErrorCode.kafkaStorageError);
+    assert.equal(await written.produce(client, neighbour, 'small'), ErrorCode.kafkaStorageError);
     await broker.line(/a log directory is full/);
     for (const partition of others) assert.equal(await written.produce(client, partition, value), ErrorCode.none);
     // Existing records can be read. Refused ones are not there.
@@ -218,12 +221,7 @@ test(
     const linesWhileFull = broker.lines.length;
     rmSync(ballast);
     for (let partition = 0; partition < partitions; partition++) {
-      // Retry, because the broker checks for free space only now and then.
-      const again = (): Promise<number> => written.produce(client, partition, 'space again');
-      for (errorCode = await again(); errorCode === ErrorCode.kafkaStorageError; errorCode = await again()) {
-        await pause(50);
-      }
-      assert.equal(errorCode, ErrorCode.none);
+      await written.produceWhenThereIsSpace(client, partition, 'space again');
       await written.check(client, partition);
     }
     await broker.line(/a log directory has space again/, linesWhileFull);
