@@ -1,13 +1,13 @@
 import type { File } from '../port/disk.ts';
 import { DiskError } from '../port/disk.ts';
-import { int64At, recordCountOf, sizeOf } from '../protocol/record_batch.ts';
+import type { Kernels } from '../port/kernels.ts';
+import { int64At, sizeOf } from '../protocol/record_batch.ts';
 import type { IndexTailReader } from '../shared-memory/index_tail.ts';
 import { RowSnapshot } from '../shared-memory/partition_table.ts';
 import type { PartitionTable } from '../shared-memory/partition_table.ts';
 import { SegmentEntry } from '../shared-memory/segment_lists.ts';
 import type { SegmentListReader } from '../shared-memory/segment_lists.ts';
 import {
-  batchIsLegacy,
   batchLastOffset,
   batchLeaderEpoch,
   batchMaxTimestamp,
@@ -19,10 +19,11 @@ import { IndexSearch } from './index_search.ts';
 import { relativeOffsetLimit } from './log_config.ts';
 import { LogFailure } from './log_failure.ts';
 import type { OpenSegment, OpenSegments } from './open_segments.ts';
-import { storedOffsetAt } from './stored_offset.ts';
+import { RunningCrc } from './running_crc.ts';
 
 /** What all readers of one thread share. */
 export interface ReaderContext {
+  readonly kernels: Kernels;
   readonly table: PartitionTable;
   readonly indexTails: IndexTailReader;
   readonly segmentLists: SegmentListReader;
@@ -50,6 +51,9 @@ const scanBytes = 8 * 1024;
  *           ▲                                      │ not in this       │ not a batch: the index was wrong,
  *           │                                      │ segment           │ so scan the segment from its start
  *           └──────────────────────────────────────┘                   └─► failed, if this was such a scan already
+ *
+ * If no batch has `targetOffset`, either compaction has removed it, or a damaged header has made the scan skip it. The
+ * checksum of the batch in front of the gap tells which.
  */
 export class BatchFinder implements DiskOperation {
   status: FindStatus = 'exhausted';
@@ -85,7 +89,8 @@ export class BatchFinder implements DiskOperation {
   readonly #search = new IndexSearch();
   readonly #heads = new Uint8Array(scanBytes);
   readonly #view = new DataView(this.#heads.buffer);
-  #isInIndex = false;
+  readonly #crc: RunningCrc;
+  #reading: 'index' | 'headers' | 'skipped batch' = 'headers';
   /** The offset that is looked up in the index. */
   #anchor = 0;
   /** The offset of the index entry that was found for it. */
@@ -98,9 +103,12 @@ export class BatchFinder implements DiskOperation {
   /** Position of the next batch header, and the smallest offset that this batch may have. */
   #next = 0;
   #offsetMin = 0;
+  /** Position of the batch that a search for an offset has just skipped. -1 if there is none, or if it was checked. */
+  #skipped = -1;
 
   constructor(context: ReaderContext) {
     this.#context = context;
+    this.#crc = new RunningCrc(context.kernels);
     this.memory = this.#heads;
   }
 
@@ -150,7 +158,8 @@ export class BatchFinder implements DiskOperation {
   }
 
   advance(got: number): boolean {
-    if (!this.#isInIndex) return this.#scan(got);
+    if (this.#reading === 'headers') return this.#scan(got);
+    if (this.#reading === 'skipped batch') return this.#checkSkipped(got);
     if (this.#search.advance(got)) return this.#readIndexPage();
     return this.#indexDone();
   }
@@ -205,7 +214,7 @@ export class BatchFinder implements DiskOperation {
   }
 
   #readIndexPage(): boolean {
-    this.#isInIndex = true;
+    this.#reading = 'index';
     this.file = this.#search.file;
     this.memory = this.#search.memory;
     this.position = this.#search.readFrom;
@@ -224,7 +233,7 @@ export class BatchFinder implements DiskOperation {
   }
 
   #scanFrom(position: number, isKnown = false): boolean {
-    this.#isInIndex = false;
+    this.#skipped = -1;
     this.file = this.open!.log;
     this.memory = this.#heads;
     this.#startedAt = isKnown ? 0 : position;
@@ -235,6 +244,7 @@ export class BatchFinder implements DiskOperation {
 
   #readHeads(): boolean {
     if (this.#next >= this.limit) return this.#next > this.limit ? this.#notABatch() : this.#segmentDone();
+    this.#reading = 'headers';
     this.position = this.#next;
     this.length = Math.min(scanBytes, this.limit - this.#next);
     return true;
@@ -265,10 +275,10 @@ export class BatchFinder implements DiskOperation {
           return this.#byIndex();
         }
       }
+      if (baseOffset > this.#targetOffset && this.#skipped >= 0) return this.#readSkipped(this.#skipped);
       const bytes = sizeOf(this.#view, at);
       const maxTimestamp = batchMaxTimestamp(this.#view, at);
-      const reachesTarget = lastOffset >= this.#targetOffset || this.#countReachesTarget(at, baseOffset, bytes);
-      const isWanted = reachesTarget && maxTimestamp >= this.#targetTimestamp;
+      const isWanted = lastOffset >= this.#targetOffset && maxTimestamp >= this.#targetTimestamp;
       if (isWanted || this.#next + bytes > this.#targetPosition) {
         this.batchPosition = this.#next;
         this.batchBytes = bytes;
@@ -282,22 +292,31 @@ export class BatchFinder implements DiskOperation {
         this.largestTimestamp = maxTimestamp;
       }
       this.#offsetMin = lastOffset + 1;
+      if (this.#spansSegments) this.#skipped = this.#next;
       this.#next += bytes;
     }
     return this.#readHeads();
   }
 
-  /**
-   * If the last offset of a batch is damaged, its record count still leads to it, and the read then finds its checksum
-   * wrong. If the count is damaged instead, the next batch begins at or below the target.
-   */
-  #countReachesTarget(at: number, baseOffset: number, bytes: number): boolean {
-    const target = this.#targetOffset;
-    if (batchIsLegacy(this.#view, at) || baseOffset + recordCountOf(this.#view, at) <= target) return false;
-    return this.#next + bytes === this.limit || storedOffsetAt(this.file, this.#next + bytes) > target;
+  #readSkipped(position: number): true {
+    this.#reading = 'skipped batch';
+    this.position = position;
+    this.length = Math.min(scanBytes, this.#next - position);
+    return true;
+  }
+
+  #checkSkipped(got: number): boolean {
+    if (got < this.length) return this.#notABatch();
+    const crc = this.#crc;
+    crc.add(this.#heads, this.position === this.#skipped ? crc.begin(this.#view, 0) : 0, got);
+    if (this.position + got < this.#next) return this.#readSkipped(this.position + got);
+    if (!crc.isRight) return this.#notABatch(`the batch at position ${this.#skipped} has a wrong checksum`);
+    this.#skipped = -1;
+    return this.#readHeads();
   }
 
   #segmentDone(): boolean {
+    if (this.#skipped >= 0) return this.#readSkipped(this.#skipped);
     if (!this.#spansSegments) return this.#over('exhausted');
     return this.enter(this.segmentIndex + 1) && this.#scanFrom(0);
   }
@@ -306,9 +325,9 @@ export class BatchFinder implements DiskOperation {
    * If an index entry led here, the index may be wrong, so the segment is scanned from its start. Otherwise it is
    * damaged.
    */
-  #notABatch(): boolean {
+  #notABatch(why = `no valid batch at position ${this.#next}`): boolean {
     if (this.#startedAt > 0) return this.#scanFrom(0);
-    this.failure = new LogFailure('corrupt', this.open!.log.path, `no valid batch at position ${this.#next}`);
+    this.failure = new LogFailure('corrupt', this.open!.log.path, why);
     return this.#over('failed');
   }
 

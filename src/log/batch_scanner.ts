@@ -16,11 +16,9 @@ import {
   batchMaxTimestamp,
   headerBytesMax,
   isPlausibleHeader,
-  legacyCrcStart,
-  storedCrc,
 } from './batch_header.ts';
-import { crc32 } from './legacy_crc.ts';
 import { producerIdAt } from './producer_id.ts';
+import { RunningCrc } from './running_crc.ts';
 
 /**
  * Why a scan stopped:
@@ -60,7 +58,7 @@ export class BatchScanner {
   at = 0;
 
   #memory: Uint8Array<ArrayBuffer>;
-  readonly #kernels: Kernels;
+  readonly #crc: RunningCrc;
   #file: File | null = null;
   #end = 0;
   #offsetMin = 0;
@@ -73,7 +71,7 @@ export class BatchScanner {
 
   /** A batch that is larger than the buffer is read in pieces. */
   constructor(kernels: Kernels) {
-    this.#kernels = kernels;
+    this.#crc = new RunningCrc(kernels);
     this.#memory = new Uint8Array(headMemoryBytes);
     this.view = new DataView(this.#memory.buffer);
   }
@@ -176,23 +174,18 @@ export class BatchScanner {
   }
 
   #checkCrc(position: number, bytes: number): boolean {
-    const head = position - this.#loadedFrom;
-    const isLegacy = batchIsLegacy(this.view, head);
-    const stored = storedCrc(this.view, head);
+    const crc = this.#crc;
     const end = position + bytes;
-    let from = position + (isLegacy ? legacyCrcStart : ATTRIBUTES_AT);
-    let crc = 0;
+    let from = position + crc.begin(this.view, position - this.#loadedFrom);
     while (from < end) {
       const to = Math.min(end, Math.max(this.#loadedTo, from));
       if (to === from) {
         if (!this.#load(from, Math.min(end - from, this.#memory.length))) return false;
         continue;
       }
-      const start = from - this.#loadedFrom;
-      const stop = to - this.#loadedFrom;
-      crc = isLegacy ? crc32(this.#memory, start, stop, crc) : this.#kernels.crc32c(this.#memory, start, stop, crc);
+      crc.add(this.#memory, from - this.#loadedFrom, to - this.#loadedFrom);
       from = to;
     }
-    return crc === stored ? true : this.#stop('invalid');
+    return crc.isRight || this.#stop('invalid');
   }
 }

@@ -87,8 +87,8 @@ export class LogReader {
   constructor(options: LogReaderOptions) {
     this.#options = options;
     this.#segments = new OpenSegments(options.disk, options.directoryOf, options.segmentsMax);
-    const { table, indexTails, segmentLists, recordBytesMaxOf = () => Infinity } = options;
-    this.#context = { table, indexTails, segmentLists, segments: this.#segments, recordBytesMaxOf };
+    const { kernels, table, indexTails, segmentLists, recordBytesMaxOf = () => Infinity } = options;
+    this.#context = { kernels, table, indexTails, segmentLists, segments: this.#segments, recordBytesMaxOf };
     this.#finder = new BatchFinder(this.#context);
     this.#lookup = new TimestampLookup(this.#context);
   }

@@ -6,7 +6,7 @@ import type { ReadStatus } from '../../src/log/read_position.ts';
 import { RecentReads } from '../../src/log/read_policy.ts';
 import type { ReadPolicy } from '../../src/log/read_policy.ts';
 import { segmentPath } from '../../src/log/segment_names.ts';
-import { LAST_OFFSET_DELTA_AT, RECORD_COUNT_AT } from '../../src/protocol/record_batch.ts';
+import { LAST_OFFSET_DELTA_AT, LOG_OVERHEAD, MAGIC_AT, RECORD_COUNT_AT } from '../../src/protocol/record_batch.ts';
 import { realCodecs } from '../platform/real_codecs.ts';
 import { inArena, makeBatch } from './batches.ts';
 import { concatenated, directory, LogMachine, readAll, readMemory } from './log_machine.ts';
@@ -299,10 +299,36 @@ test('a changed offset is found at both ends of a segment and of a read', () => 
   }
 });
 
-test('a reader that begins inside a batch does not skip it because its last offset is damaged', () => {
-  const { machine } = filled();
-  machine.storage.file(segmentPath(directory, 0, '.log'))!.flipBit(LAST_OFFSET_DELTA_AT + 3, 0);
-  assert.throws(() => readAll(machine, machine.reader(), 1), /wrong checksum/);
+test('a reader that begins inside a batch does not skip it because its last offset or its magic is damaged', () => {
+  const { machine, log, batches } = filled();
+  const file = machine.storage.file(segmentPath(directory, 0, '.log'))!;
+  for (let index = 0; index * 2 < log.segments[0]!.nextOffset; index++) {
+    for (const [at, bit] of [
+      [LAST_OFFSET_DELTA_AT + 3, 0],
+      [MAGIC_AT, 1],
+    ] as const) {
+      file.flipBit(index * batches[0]!.length + at, bit);
+      assert.throws(() => readAll(machine, machine.reader(), index * 2 + 1), /wrong checksum/);
+      file.flipBit(index * batches[0]!.length + at, bit);
+    }
+  }
+});
+
+test('a reader does not skip the batch that the damaged length of another one covers', () => {
+  const { machine, batches } = filled();
+  const file = machine.storage.file(segmentPath(directory, 0, '.log'))!;
+  const length = batches[0]!.length - LOG_OVERHEAD;
+  const changed = length ^ (length + batches[1]!.length);
+  for (let bit = 0; bit < 16; bit++) if ((changed >> bit) & 1) file.flipBit(LOG_OVERHEAD - 1 - (bit >> 3), bit & 7);
+  assert.throws(() => readAll(machine, machine.reader(), 2), /position 0 has a wrong checksum/);
+});
+
+test('a reader passes a gap behind a sound batch that takes several reads', () => {
+  const machine = new LogMachine(1);
+  const large = makeBatch({ baseOffset: 0, timestamps: Array.from({ length: 3000 }, () => 1000) });
+  const behind = makeBatch({ baseOffset: 5000, timestamps: [1000] });
+  append(machine, machine.open({ segmentBytes: 1 << 20 }), [large, behind]);
+  assert.deepEqual(readAll(machine, machine.reader(), 4000), behind);
 });
 
 test('a reader does not skip a batch whose offset is too low, even if the index leads right to it', () => {
