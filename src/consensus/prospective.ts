@@ -33,8 +33,13 @@ export class Prospective extends Role {
   override responded(from: number, response: QuorumResponse): void {
     if (response.kind !== 'vote') return;
     this.#election.count(from, response);
+    if (response.isGranted) return;
+    const { epoch, key, leaderId } = this.replica;
     // The leader itself answers, so this replica can follow it again.
-    if (!response.isGranted && from === this.replica.leaderId) this.#hasLeader = true;
+    if (from === leaderId) this.#hasLeader = true;
+    // The voter still follows this replica, which has resigned. Apache Kafka's controller does so until the epoch ends,
+    // if it does not know yet that it has become a voter.
+    else if (response.leaderId === key.id) this.changes.becomeUnattached(epoch + 1, 0);
   }
 
   override failed(from: number): void {

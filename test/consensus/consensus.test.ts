@@ -18,11 +18,11 @@ class Subject {
   readonly consensus: Consensus;
   #number = 0;
 
-  constructor(voters = keys, config = quorumSettings, isRejoining = false) {
+  constructor(voters = keys, config = quorumSettings, isRejoining = false, leaderId = -1) {
     this.log = new MemoryLog({ kraftVersion: 0, voters });
     this.log.append(3, 1);
     this.log.append(4, 2);
-    const stored = { epoch: 5, leaderId: -1, voted: { id: -1, directoryId: ZERO_UUID } };
+    const stored = { epoch: 5, leaderId, voted: { id: -1, directoryId: ZERO_UUID } };
     const entropy = { uint32: () => 0 };
     const options = { replica: me, log: this.log, stored, config, entropy, bootstrapNodes: [], isRejoining };
     this.consensus = new Consensus(options, 0);
@@ -96,6 +96,20 @@ test('a pre-vote changes nothing', () => {
   assert.equal(subject.vote({ isPreVote: true, epoch: 5, candidate: third }), 'yes');
   assert.equal(subject.vote({ isPreVote: true, epoch: 5, lastEpoch: 3, endOffset: 100 }), 'no');
   assert.equal(subject.consensus.leadership.epoch, 5);
+});
+
+test('a former leader ends its epoch only if a voter that rejects its pre-vote still follows it', () => {
+  const epochAfterRejection = (leaderId: number): number => {
+    const subject = new Subject(keys, quorumSettings, false, me.id);
+    const nowMs = 60_000;
+    const sent = subject.step({ kind: 'tick' }, nowMs).find((effect) => effect.kind === 'send');
+    assert.equal(sent?.request.kind, 'vote');
+    const response = { kind: 'vote', errorCode: ErrorCode.NONE, epoch: 5, leaderId, isGranted: false } as const;
+    subject.step({ kind: 'response', from: sent.to, number: sent.number, response }, nowMs);
+    assert.equal(subject.consensus.role, 'prospective');
+    return subject.consensus.leadership.epoch;
+  };
+  assert.deepEqual([epochAfterRejection(-1), epochAfterRejection(me.id)], [5, 6]);
 });
 
 test('a vote for a candidate that is no known voter can be granted', () => {
