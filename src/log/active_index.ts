@@ -47,11 +47,12 @@ export class ActiveIndex {
   }
 
   add(relativeOffset: number, position: number, largestTimestamp: number, relativeOffsetOfLargest: number): void {
+    // Lookups by time skip all batches before the last offset entry, so none may be added without its time entry.
+    if (this.#addTime(largestTimestamp, relativeOffsetOfLargest) !== null) return;
     if (!this.#tail.addOffset(relativeOffset, position)) {
       if (this.writeTail() !== null) return;
       this.#tail.addOffset(relativeOffset, position);
     }
-    this.#addTime(largestTimestamp, relativeOffsetOfLargest);
   }
 
   /**

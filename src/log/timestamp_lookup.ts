@@ -221,7 +221,9 @@ export class TimestampLookup implements DiskOperation {
       }
     }
     const index = segments.index(finder.open!, '.timeindex');
-    if (index instanceof DiskError) return this.#known(phase, -1, -1);
+    if (index instanceof DiskError) {
+      return phase === 'entry' ? this.#entryKnown(-1, -1) : this.#scanActive(finder.entry.baseOffset);
+    }
     this.#phase = phase;
     const needsRead = this.#search.beginTime(index, filed < 0 ? index.entries : filed, timestamp);
     return needsRead || this.#known(phase, this.#search.timestamp, this.#search.relativeOffset);
@@ -238,14 +240,18 @@ export class TimestampLookup implements DiskOperation {
   #lastEntryKnown(timestamp: number): boolean {
     this.#lastEntryTimestamp = timestamp;
     if (timestamp >= this.#target) return this.#entryAtOrBelow(this.#target, 'entry');
+    this.#noteLargest(timestamp, this.#segmentIndex);
+    // The owner may have added an offset entry at the log end since. The time entry does not reach up to that one.
+    return this.#scanActive(this.#finder.row.logEndOffset - 1);
+  }
+
+  /** Scans the active segment from its last offset entry at or below `anchor`. */
+  #scanActive(anchor: number): boolean {
     this.#phase = this.#isForLargest ? 'largestRest' : 'batch';
     const finder = this.#finder;
-    const { logEndOffset, logStartOffset } = finder.row;
     // An infinite offset makes the scan go through every batch behind the last entry.
-    const offset = this.#isForLargest ? Infinity : logStartOffset;
-    this.#noteLargest(timestamp, this.#segmentIndex);
-    const needsRead = finder.beginIn(this.#segmentIndex, logEndOffset, offset, this.#target);
-    return needsRead || this.#foundBatch();
+    const offset = this.#isForLargest ? Infinity : finder.row.logStartOffset;
+    return finder.beginIn(this.#segmentIndex, anchor, offset, this.#target) || this.#foundBatch();
   }
 
   #entryKnown(timestamp: number, relativeOffset: number): boolean {

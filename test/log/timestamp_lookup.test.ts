@@ -1,0 +1,66 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { TimestampResult } from '../../src/log/read_position.ts';
+import { IndexTailReader, timeEntriesMax } from '../../src/shared-memory/index_tail.ts';
+import { realCodecs } from '../platform/real_codecs.ts';
+import { inArena, makeBatch } from './batches.ts';
+import { LogMachine } from './log_machine.ts';
+
+const codecs = realCodecs();
+const START_MS = 1000;
+const batchAt = (offset: number): Uint8Array => makeBatch({ baseOffset: offset, timestamps: [START_MS + offset] });
+const BATCH_BYTES = batchAt(0).length;
+
+/** A log with one record for each millisecond, and an index entry for every second record. */
+function timedLog() {
+  const machine = new LogMachine(1);
+  const log = machine.open({ indexIntervalBytes: BATCH_BYTES + 1 });
+  const reader = machine.reader();
+  return {
+    machine,
+    log,
+    append: (count: number): void => {
+      const { memory, start, end } = inArena(Array.from({ length: count }, (_, at) => batchAt(log.logEndOffset + at)));
+      log.stage(memory, start, end);
+      assert.equal(machine.commit(log), null);
+    },
+    /** Looks up the timestamp of the record at `offset`. */
+    find: (offset: number): number | string => {
+      const row = machine.snapshot();
+      const out = new TimestampResult();
+      const status = reader.offsetForTimestamp(row, START_MS + offset, row.highWatermark, codecs, out);
+      return status === 'found' ? out.offset : status;
+    },
+  };
+}
+
+test('the newest record is found while the owner adds an index entry', (t) => {
+  const { append, find } = timedLog();
+  append(4);
+  // The owner runs on another thread, so it can append between the reads of the two indexes.
+  function afterAppend(this: IndexTailReader, logNumber: number, target: number): boolean {
+    t.mock.restoreAll();
+    append(1);
+    return this.floorOffset(logNumber, target);
+  }
+  t.mock.method(IndexTailReader.prototype, 'floorOffset', afterAppend);
+  assert.equal(find(3), 3);
+});
+
+test('a record is found if the time index of the active segment cannot be opened', () => {
+  const { machine, log, append, find } = timedLog();
+  append(20);
+  machine.flush(log);
+  machine.storage.faults.arm({ operations: ['open'], path: '.timeindex', effect: { kind: 'error', code: 'EMFILE' } });
+  assert.equal(find(10), 10);
+});
+
+test('a record is found while index entries cannot be written', () => {
+  const { machine, append, find } = timedLog();
+  append(1);
+  const effect = { kind: 'error', code: 'EMFILE' } as const;
+  machine.storage.faults.arm({ operations: ['open'], path: '.index', times: Infinity, effect });
+  const indexed = 2 * timeEntriesMax;
+  append(indexed + 20);
+  assert.equal(find(indexed + 10), indexed + 10);
+});
