@@ -19,8 +19,8 @@ export interface FlushSource {
 }
 
 /**
- * A closed segment that was not synced since. Its file stays open until then. If an earlier process closed the segment,
- * its file is opened when its turn comes.
+ * A closed segment that was not synced since. Its file stays open until then if descriptors allow, because the kernel
+ * can forget the write error of a file that nobody has open. Otherwise the file is opened when its turn comes.
  */
 interface ClosedSegment {
   readonly baseOffset: number;
@@ -83,7 +83,9 @@ export class LogFlusher {
 
   /** Adds a segment that was just closed, and syncs it, together with the name of its successor. */
   segmentClosed(baseOffset: number, endOffset: number, companions: readonly string[], file: File): void {
-    this.#closed.push({ baseOffset, endOffset, companions: this.#companionsOf(baseOffset, companions), file });
+    const segment = { baseOffset, endOffset, companions: this.#companionsOf(baseOffset, companions), file };
+    this.#closed.push(segment);
+    if (this.#closed.length > OPEN_SEGMENTS_MAX && file !== this.#activeFile) release(segment);
     this.#hasNewNames = true;
     if (!this.#isRunning) this.#run();
   }
@@ -131,8 +133,10 @@ export class LogFlusher {
   /** Syncs all closed segments and the file names. Blocks. For a clean stop. */
   syncNow(): DiskError | null {
     for (const segment of this.#closed) {
+      const wasOpen = segment.file !== null;
       const file = this.#open(segment);
       const error = file instanceof DiskError ? file : (file.sync() ?? this.#syncPathsNow(segment.companions));
+      if (!wasOpen) release(segment);
       if (error !== null) return error;
     }
     const error = this.#hasNewDirectory ? this.#disk.syncDirectory(directoryOf(this.#directory)) : null;
@@ -290,6 +294,8 @@ export class LogFlusher {
   #fail(error: DiskError): void {
     this.#isRunning = false;
     this.#isStopped = !error.isOfDescriptors;
+    // These files may be what has used up the descriptors. No later flush could then succeed and close them.
+    if (error.isOfDescriptors) for (const segment of this.#closed) release(segment);
     const failure = error.isOfDescriptors ? LogFailure.ofDisk(error) : this.#source.syncFailed(error);
     this.#answer(failure);
     const waiting = this.#waiting;
@@ -303,3 +309,11 @@ export class LogFlusher {
     for (const done of serving) done(failure);
   }
 }
+
+function release(segment: ClosedSegment): void {
+  segment.file?.close();
+  segment.file = null;
+}
+
+/** Closed segments that keep their files open. Tiny segments can be closed much faster than they are synced. */
+const OPEN_SEGMENTS_MAX = 8;
