@@ -217,9 +217,12 @@ export class LogComparisons {
     if (isBestGone || time === 'after-return') comparison.waitEndMs = Infinity;
     if (time === 'after-wait') comparison.waitEndMs = Math.min(comparison.waitEndMs, nowMs + electionWaitMs);
     comparison.best = leader;
-    // An offline log may be repaired, unless its broker leaves.
+    // An offline log may be repaired, unless the operator has given it up. The request does not say for which
+    // broker, so that is certain only if no other one leaves.
+    const leaving = state.replicas.filter((id) => this.#options.isLeaving(id));
+    const givenUp = leaving.length === 1 ? leaving[0] : null;
     comparison.heard = state.replicas.filter((id, at) =>
-      logs[at] === 'absent' ? changes.mayLead(state, id) && this.#options.isLeaving(id) : logs[at] !== 'asked',
+      logs[at] === 'absent' ? changes.mayLead(state, id) && id === givenUp : logs[at] !== 'asked',
     );
     if (time === 'now' || (time === 'after-wait' && nowMs >= comparison.waitEndMs)) {
       elections.add(missing.length === 0 ? 'all-compared' : 'some-compared', partition, missing);

@@ -411,6 +411,21 @@ for (const elr of [0, 1]) {
       }
     });
 
+    test('that election waits for an offline log if it may be meant for another broker that leaves', () => {
+      const cluster = new Outage(elr);
+      cluster.killInTurn(1, 2, 3);
+      cluster.restart(1, { endOffset: 50 });
+      cluster.restart(2, 'offline');
+      cluster.controller.leaving.add(2).add(3);
+      const request = { electionType: 1, topicPartitions: null, timeoutMs: PATIENT_ELECTION_MS };
+      for (const leader of [-1, 2]) {
+        cluster.wait(3);
+        cluster.answer((response) => cluster.controller.requests.partitions.electLeaders(request, response));
+        equal(cluster.leader, leader);
+        cluster.controller.brokerLogs.of.set(2, {});
+      }
+    });
+
     test('a topic that allows unclean elections does not take a new, empty log by itself', () => {
       const cluster = new Outage(elr, UNCLEAN);
       cluster.kill(1, 2, 3);
