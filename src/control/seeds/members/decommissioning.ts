@@ -151,12 +151,14 @@ export class Decommissioning {
     const givenUp = this.#givenUp.get(nodeId);
     const { controllers, brokers } = metadata.image.cluster;
     const voters = metadata.committedVoters?.map(({ id }) => id) ?? [...controllers.keys()];
+    // While the leaving node runs and has its vote, it can be the active controller.
+    const mayElect = (id: number): boolean => id !== nodeId || isActive(brokers.get(id));
     return planEvacuation(new ImageView(metadata.image, columns, config), nodeId, {
       isStaying: (id) => stateOf(id) === MemberState.ACTIVE,
       isLeaving: (id) => stateOf(id) === MemberState.LEAVING,
       isLost: (id, partition) => this.#givenUp.get(id)?.has(keyOf(partition)) === true,
       isGivenUp: isGivenUp ?? ((partition) => givenUp?.get(keyOf(partition)) === true),
-      olderVoters: voters.filter((id) => id !== nodeId && mayDestroyRecords(controllers.get(id) ?? brokers.get(id))),
+      olderVoters: voters.filter((id) => mayElect(id) && mayDestroyRecords(controllers.get(id) ?? brokers.get(id))),
     });
   }
 

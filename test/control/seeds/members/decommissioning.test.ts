@@ -143,6 +143,11 @@ suite('a node that leaves', () => {
     image.cluster.registerController({ ...older, controllerId: 4, zkMigrationReady: false });
     world.committedVoters = [{ id: 4 }];
     assert.deepEqual([step()[0], [...stalls.keys()]], [[], ['leave 2 older node']]);
+    image.cluster.registerController({ ...older, controllerId: 2, zkMigrationReady: false });
+    world.committedVoters = [{ id: 1 }, { id: 2 }];
+    assert.deepEqual(step()[0], ['ElectLeaders'], 'the leaving voter is down');
+    register(2);
+    assert.deepEqual(step()[0], [], 'the leaving voter runs');
     world.committedVoters = [{ id: 1 }];
     assert.deepEqual(step()[0], ['ElectLeaders']);
   });
