@@ -201,7 +201,9 @@ export class ConnectionGate {
     const { network, listeners } = this.#config;
     caps.total = kind === 'common' ? network.connectionsMax : Infinity;
     caps.listener = Math.min(listeners[listener]!.connectionsMax, kind === 'apart' ? network.connectionsMax : Infinity);
-    caps.address = kind === 'exempt' ? Infinity : (this.#addressCaps.of(address) ?? network.connectionsPerAddressMax);
+    const ofAddress = this.#addressCaps.of(address) ?? network.connectionsPerAddressMax;
+    // A limit of 0 bans the address from all listeners.
+    caps.address = kind === 'exempt' && ofAddress > 0 ? Infinity : ofAddress;
     return caps;
   }
 

@@ -125,3 +125,12 @@ test('the listener between brokers obeys its own limits', () => {
     assert.deepEqual(admitted(['CLIENTS', 'PLAINTEXT', 'CONTROLLER'], `listener.name.plaintext.${key}=2`), [5, 2, 5]);
   }
 });
+
+test('no listener accepts an address whose limit is 0', () => {
+  const overrides = 'max.connections.per.ip.overrides';
+  const bans = [
+    `${overrides}=${new FakeSocket().remoteAddress}:0`,
+    `max.connections.per.ip=0\n${overrides}=127.0.0.9:5`,
+  ];
+  for (const ban of bans) assert.deepEqual(admitted(['CLIENTS', 'PLAINTEXT', 'CONTROLLER'], ban), [0, 0, 0]);
+});
