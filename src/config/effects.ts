@@ -115,7 +115,7 @@ export const EFFECTS: Readonly<Partial<Record<(typeof KAFKA_KEYS)[number][0], st
   'log.cleaner.enable': 'Whether logs are compacted.',
   'log.cleaner.io.buffer.load.factor': 'Part of log.cleaner.dedupe.buffer.size that may be used.',
   'log.cleaner.io.buffer.size': 'Memory for reading and writing the logs that are being compacted.',
-  'log.cleaner.io.max.bytes.per.second': 'How fast logs may be read and written by compaction.',
+  'log.cleaner.io.max.bytes.per.second': 'How fast logs may be read and written by compaction. -1: no limit.',
   'log.cleaner.max.compaction.lag.ms':
     'A record is compacted at the latest when it has this age. Compacted topics start a new segment for that.',
   'log.cleaner.min.cleanable.ratio': 'A log is compacted when the part that was not compacted yet exceeds this ratio.',

@@ -203,7 +203,8 @@ export class LogCleaner {
       keyBytesMax: keyBytes / threads,
       keyLoadFactor: Math.min(1, Math.max(0, keyLoadFactor)),
       bufferBytes: Math.floor(bufferBytes / threads),
-      bytesPerSecondMax: Math.max(1, bytesPerSecondMax / threads),
+      // As in Apache Kafka, a negative rate is no limit.
+      bytesPerSecondMax: bytesPerSecondMax < 0 ? Infinity : Math.max(1, bytesPerSecondMax / threads),
       secret: [entropy.uint32(), entropy.uint32(), entropy.uint32(), entropy.uint32()],
     };
   }

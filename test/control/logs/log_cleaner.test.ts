@@ -355,3 +355,14 @@ test('many small logs share the checkpoints that must be written before their co
   node.small.runUntil(() => node.lines('a log was compacted').length === names.length);
   assert.ok(writes > 0 && writes < names.length / 2, `${writes} writes`);
 });
+
+test('a negative rate does not slow the cleaner down', () => {
+  const node = new CompactingNode();
+  const configs = [{ name: 'log.cleaner.io.max.bytes.per.second', configOperation: 0, value: '-1' }];
+  const response = node.small.ask(alteration, { resources: [{ resourceType: 4, resourceName: '', configs }] });
+  assert.equal(response.responses[0]!.errorCode, 0);
+  node.create();
+  node.write(100);
+  node.small.world.runFor(40 * SECOND);
+  assert.equal(node.lines('a log was compacted').length, 1);
+});
