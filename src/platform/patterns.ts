@@ -1,13 +1,15 @@
 import { createRequire } from 'node:module';
 import type * as Re2 from 're2js';
-import type { Patterns } from '../port/patterns.ts';
+import { NO_COMPILER, type Patterns } from '../port/patterns.ts';
 
 /** Matches with the package `re2js`, which never backtracks. It is loaded with the first expression. */
 export const patterns: Patterns = {
   compile(expression) {
     if (expression.length > LENGTH_MAX) return `it has more than ${LENGTH_MAX} characters`;
     if (compilingCost(expression) > COST_MAX) return 'it repeats too much, or ignores case in too many wide ranges';
-    const { RE2JS, RE2JSException } = createRequire(import.meta.url)('re2js') as typeof Re2;
+    const re2 = load();
+    if (re2 === null) return NO_COMPILER;
+    const { RE2JS, RE2JSException } = re2;
     try {
       const compiled = RE2JS.compile(expression);
       const size = compiled.programSize();
@@ -23,6 +25,15 @@ export const patterns: Patterns = {
     }
   },
 };
+
+function load(): typeof Re2 | null {
+  try {
+    return createRequire(import.meta.url)('re2js') as typeof Re2;
+  } catch {
+    // No descriptor is free, or the package is being installed again. That must not end the node.
+    return null;
+  }
+}
 
 /**
  * Estimates the instructions of an expression from above, without parsing it. RE2 copies what a count repeats, and

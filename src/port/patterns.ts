@@ -4,6 +4,10 @@ export interface Patterns {
   compile(expression: string): Pattern | string;
 }
 
+/** The one failure of `compile` that says nothing about the expression. A later call may succeed. */
+export const NO_COMPILER =
+  'the broker cannot load the package re2js; check its installation and its limit of open files';
+
 export interface Pattern {
   /** Number of instructions. A match takes at most this many steps for each character of the text. */
   readonly size: number;

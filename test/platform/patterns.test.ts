@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
+import { Module } from 'node:module';
 import { test } from 'node:test';
 import { patterns } from '../../src/platform/patterns.ts';
+import { NO_COMPILER } from '../../src/port/patterns.ts';
 
 function matches(expression: string, text: string): boolean | string {
   const pattern = patterns.compile(expression);
@@ -42,4 +44,9 @@ test('invalid and costly expressions are refused with the reason', () => {
 test('the counts of groups that stand side by side do not multiply', () => {
   assert.equal(matches('id-([0-9a-f]){8}-([0-9a-f]){4}-([0-9a-f]){12}', 'id-123e4567-e89b-426614174000'), true);
   assert.equal(matches('(\\w+\\.){1,30}events(?:\\.[a-z]+){0,30}', 'shop.events.eu'), true);
+});
+
+test('a package that cannot be loaded fails only this attempt', (t) => {
+  t.mock.method(Module.prototype, 'require', () => assert.fail('EMFILE'), { times: 1 });
+  assert.deepEqual([matches('a', 'a'), matches('a', 'a')], [NO_COMPILER, true]);
 });

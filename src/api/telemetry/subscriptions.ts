@@ -1,6 +1,6 @@
 import { configResourceType, type ConfigsImage } from '../../metadata/configs_image.ts';
 import type { Log } from '../../port/log.ts';
-import type { Pattern, Patterns } from '../../port/patterns.ts';
+import { NO_COMPILER, type Pattern, type Patterns } from '../../port/patterns.ts';
 import type { ClientFacts, MatchedFact } from './telemetry_messages.ts';
 
 /** What all subscriptions together ask of one client. */
@@ -82,6 +82,7 @@ export class Subscriptions {
     const known = this.#compiled.get(expression);
     if (known !== undefined) return known;
     const compiled = this.#patterns.compile(expression);
+    if (compiled === NO_COMPILER) return null;
     if (typeof compiled === 'string') {
       const fields = { subscription, expression, why: compiled };
       this.#log.warn('a subscription to client metrics matches nobody; write its expression for RE2', fields);

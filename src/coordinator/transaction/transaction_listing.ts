@@ -1,7 +1,7 @@
 import { executorOf, type Executor } from '../../calls/executor.ts';
 import { Call } from '../../calls/table.ts';
 import { CALL_ANSWER_BYTES_MAX } from '../../calls/thread_calls.ts';
-import type { Pattern } from '../../port/patterns.ts';
+import { NO_COMPILER, type Pattern } from '../../port/patterns.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
 import type { ListTransactionsRequest, ListTransactionsResponse } from '../../protocol/schema/66_list_transactions.ts';
 import type { LedState } from '../coordinator_kind.ts';
@@ -37,6 +37,7 @@ export function listTransactions(
     const expression = request.transactionalIdPattern ?? '';
     if (expression !== '' && compiling.isSpent) return reject(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
     const pattern = expression === '' ? null : compiling.spend(() => patterns.compile(expression));
+    if (pattern === NO_COMPILER) return reject(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
     if (typeof pattern === 'string') return rejectPattern(pattern);
     const listing = new Listing(request, pattern, clock.wallMs());
     const listNext = (isComplete: boolean): void => {

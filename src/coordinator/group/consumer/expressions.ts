@@ -1,5 +1,5 @@
 import type { ClientIdentity } from '../../../calls/call_header.ts';
-import type { Pattern, Patterns } from '../../../port/patterns.ts';
+import { NO_COMPILER, type Pattern, type Patterns } from '../../../port/patterns.ts';
 import { ErrorCode } from '../../../protocol/errors.ts';
 import type { Client } from '../../coordinator_kind.ts';
 import type { RejectionLog } from '../../rejection_log.ts';
@@ -63,6 +63,7 @@ export class Expressions {
     if (typeof pattern !== 'string') return null;
     // librdkafka 2.12 does not show this error, and waits for ever.
     this.#options.rejections.rejected(groupId, client, REFUSED, { why: pattern });
+    if (pattern === NO_COMPILER) return BUSY;
     return rejection(
       ErrorCode.INVALID_REGULAR_EXPRESSION,
       `Subscribe with a simple RE2 expression. This one fails: ${pattern}`,
@@ -156,6 +157,7 @@ export class Expressions {
     const { group, expression } = search;
     const version = cluster.metadataOffset;
     const pattern = this.#compile(expression);
+    if (pattern === NO_COMPILER) search.isOutdated = true;
     // Apache Kafka may have accepted it as the last coordinator.
     if (typeof pattern === 'string') return rejections.rejected(group.id, client, UNUSABLE, { why: pattern });
     if (!this.#charge(search, pattern.weight * INSTRUCTION_BYTES)) return;

@@ -2,6 +2,7 @@ import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '../../../../src/protocol/errors.ts';
 import { patterns } from '../../../../src/platform/patterns.ts';
+import { NO_COMPILER } from '../../../../src/port/patterns.ts';
 import { TOPIC } from '../../machine.ts';
 import { byExpression, ConsumerMachine, JOIN } from './consumer_machine.ts';
 
@@ -240,4 +241,18 @@ test('new expressions wait while compiling has taken its share of the time', (t)
   groups.pass(5000);
   a.beat();
   deepEqual([join('e'), a.topics], [ErrorCode.NONE, [TOPIC, 'orders-eu']]);
+});
+
+test('joins and searches are repeated after the compiler could not be loaded', (t) => {
+  const groups = new ConsumerMachine();
+  const a = groups.start('a', ORDERS);
+  const { mock } = t.mock.method(patterns, 'compile', () => NO_COMPILER);
+  groups.reload();
+  groups.addTopic('orders-eu');
+  a.beat(ORDERS);
+  equal(groups.tryJoin({ memberId: 'b', ...byExpression('b') }), ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
+  mock.restore();
+  groups.pass(5000);
+  a.beat();
+  deepEqual(a.topics, [TOPIC, 'orders-eu']);
 });
