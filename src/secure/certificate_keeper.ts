@@ -60,7 +60,7 @@ export class CertificateKeeper {
     if (this.authority === null && this.#files.areDamaged) {
       log.warn(DAMAGED, { files: `${this.#files.nodePath}, ${this.#files.authorityPath}` });
     }
-    if (this.authority === null && this.#usableToken(facts) === null && this.#files.read() === null) return NO_MEANS;
+    if (this.authority === null && facts.token === null && this.#files.read() === null) return NO_MEANS;
     const mixed = facts.isFormatted && !this.#files.exist ? await plainPeersProblem(facts.controllers) : null;
     if (mixed !== null) return mixed;
     const former = this.#files.read()?.trusted;
@@ -128,11 +128,10 @@ export class CertificateKeeper {
     return why === null ? null : { why, isRefusal: true };
   }
 
-  async #ask(facts: NodeFacts, wish: Wish): Promise<Issued | NotIssued> {
+  async #ask({ controllers, token }: NodeFacts, wish: Wish): Promise<Issued | NotIssued> {
     const { digests, kernels } = this.#ports;
     const ports = { digests, encodeText: (text: string) => kernels.encodeText(text) };
     const { pins } = this.#config.joining!;
-    const token = this.#usableToken(facts);
     const tls = this.#config.links.toControllers.tls!;
     const present = this.#files.read();
     const needsToken = token !== null && this.#leftMs <= LEFT_MS_MIN;
@@ -144,7 +143,7 @@ export class CertificateKeeper {
     const reasons = new Map<string, string[]>();
     let isRefusal = false;
     for (const question of questions) {
-      for (const controller of facts.controllers) {
+      for (const controller of controllers) {
         const outcome = await question(controller, wish);
         if (!('why' in outcome)) return outcome;
         reasons.set(outcome.why, [...(reasons.get(outcome.why) ?? []), addressText(controller)]);
@@ -153,14 +152,6 @@ export class CertificateKeeper {
     }
     const texts = [...reasons].map(([why, at]) => `${at.length > 1 ? 'each of ' : ''}${at.join(', ')} ${why}`);
     return { why: questions.length === 0 ? NO_MEANS : texts.join('; '), isRefusal };
-  }
-
-  /**
-   * With a token, the node takes its authority from any server that knows the token. A member must not, because its token may
-   * have leaked since. Its own cluster would reject the request anyway.
-   */
-  #usableToken({ isMember }: NodeFacts): string | null {
-    return isMember ? null : this.#config.joining!.token;
   }
 
   /** How long the present certificate is still valid. */

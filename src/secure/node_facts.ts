@@ -1,8 +1,9 @@
 import type { Uuid } from '../base/uuid.ts';
 import { addressText, isEveryAddress, type Address } from '../config/address.ts';
 import type { NodeConfig } from '../config/node_config.ts';
+import { directoryThatMustJoin } from '../control/seeds/joiner/formatted_node.ts';
 import { chooseDirectoryId, readMembership } from '../control/seeds/joiner/stored_membership.ts';
-import { inspectDirectories } from '../log-dirs/inspection.ts';
+import { directoriesOf, inspectDirectories } from '../log-dirs/inspection.ts';
 import type { StoragePorts } from '../log-dirs/storage_ports.ts';
 import { DiskError } from '../port/disk.ts';
 
@@ -11,8 +12,11 @@ export interface NodeFacts {
   readonly directoryId: Uuid;
   /** Whether the node belongs to a cluster already. */
   readonly isFormatted: boolean;
-  /** Whether the node has formed or joined its cluster by seeds. */
-  readonly isMember: boolean;
+  /**
+   * The join token, while the node has yet to join. With it, the node takes its authority from any server that knows the
+   * token. A node that has data must not, because its token may have leaked since.
+   */
+  readonly token: string | null;
   /** The names under which its certificate serves. */
   readonly hosts: readonly string[];
   /** The seeds, and the controllers that the node has learned of when it joined. */
@@ -34,7 +38,7 @@ export function readNodeFacts(ports: StoragePorts, config: NodeConfig): NodeFact
   const directoryId = knownId ?? chooseDirectoryId(ports, config);
   if (directoryId instanceof DiskError) return directoryId.toString();
 
-  const { seeds, secure } = config.joining!;
+  const { seeds, secure, token } = config.joining!;
   const own = [...config.listeners.flatMap((listener) => [listener.advertised, listener]), membership?.address];
   // The zone of an IPv6 address is no part of a certificate.
   const named = [...own, ...seeds].flatMap((address) => address?.host.replace(/%.*/, '') ?? []);
@@ -42,10 +46,18 @@ export function readNodeFacts(ports: StoragePorts, config: NodeConfig): NodeFact
   return {
     directoryId,
     isFormatted: knownId !== null,
-    isMember: membership !== null,
+    token: token !== null && membership === null && mustJoin(ports, config) ? token : null,
     hosts: [
       ...new Set([...named.filter((host) => !isEveryAddress(host)), ...secure!.hosts, 'localhost', '127.0.0.1', '::1']),
     ],
     controllers: [...new Map([...seeds, ...peers].map((address) => [addressText(address), address])).values()],
   };
+}
+
+/** Whether a node without a membership file is new. It may also have lost that file, or its whole metadata directory. */
+function mustJoin(ports: StoragePorts, config: NodeConfig): boolean {
+  const inspected = inspectDirectories(ports, directoriesOf(config));
+  if (typeof inspected === 'string') return false;
+  const isEmpty = inspected.every((one) => one.meta === null && !one.hasMetadataLog);
+  return isEmpty || directoryThatMustJoin(ports, config) !== null;
 }

@@ -13,6 +13,7 @@ import { diskOptions } from '../../src/machine.ts';
 import { allocatePoolBudget } from '../../src/platform/disk/pool_budget.ts';
 import { certificateFilesIn } from '../../src/secure/certificate_files.ts';
 import { CertificateKeeper } from '../../src/secure/certificate_keeper.ts';
+import { readNodeFacts, type NodeFacts } from '../../src/secure/node_facts.ts';
 import { encodeMembership, MEMBERSHIP_FILE } from '../../src/seeds/joiner/membership_file.ts';
 import { resolveNode } from '../config/sources.ts';
 import { scratchDirectory } from '../platform/tls/fixtures.ts';
@@ -61,7 +62,9 @@ function setUp(t: TestContext, lines: string) {
     await fire();
   };
   const start = (more = '') => CertificateKeeper.start(ports, configWith(more));
-  return { directory, files: certificateFilesIn(directory), delays, fire, moveClock, renewAfter, start, warnings };
+  const facts = (more = '') => readNodeFacts(ports, configWith(more)) as NodeFacts;
+  const files = certificateFilesIn(directory);
+  return { directory, facts, files, delays, fire, moveClock, renewAfter, start, warnings };
 }
 
 test('a node with the secret gets a new key each day, keeps its authority, and tries again after a failure', async (t) => {
@@ -159,6 +162,19 @@ test('a member whose certificate has expired or is lost does not use its token a
   equal(questions, 3);
   rmSync(files.nodePath);
   match((await start(token)) as string, /needs millrace.cluster.secret/);
+});
+
+test('a node that has run does not use its token again after it has lost its membership file', async (t) => {
+  const meta = 'version=1\ncluster.id=4L6g3nShT-eMCtK--X86sw\nnode.id=1\ndirectory.id=bdZd3u_BTRuI7DXw33ZEeA\n';
+  const lines = 'millrace.seeds=127.0.0.1:9093\nmillrace.join.token=abcdef.0123456789abcdef';
+  const { directory, facts } = setUp(t, lines);
+  notEqual(facts().token, null);
+  writeFileSync(`${directory}/meta.properties`, meta);
+  notEqual(facts().token, null, 'a controller that was formatted by hand has yet to join');
+  equal(facts(`metadata.log.dir=${scratchDirectory(t)}`).token, null);
+  mkdirSync(`${directory}/__cluster_metadata-0`);
+  writeFileSync(`${directory}/__cluster_metadata-0/00000000000000000000.log`, '');
+  equal(facts().token, null);
 });
 
 test('a member does not turn the option on while a seed answers in plain text', async (t) => {
