@@ -1,3 +1,5 @@
+import type { Clock } from '../../../port/clock.ts';
+
 /** What this node knew when it accepted a request for a certificate. */
 export interface Grant {
   readonly leaderId: number;
@@ -9,9 +11,13 @@ export interface Grant {
   readonly isForVoter: boolean;
 }
 
+type View = Pick<Grant, 'leaderId' | 'topologyVersion'>;
+
 /** Questions to a controller, which may be this node. Each gets null if there is no response. */
 export interface Witnesses {
-  members(nodeId: number, answered: (view: Pick<Grant, 'leaderId' | 'topologyVersion'> | null) => void): void;
+  /** Returns null while this node follows no leader. */
+  ownView(): View | null;
+  members(nodeId: number, answered: (view: View | null) => void): void;
   tokens(nodeId: number, answered: (list: { readonly tokens: readonly Pick<Grant, 'tokenId'>[] } | null) => void): void;
 }
 
@@ -20,12 +26,31 @@ export interface Witnesses {
  * that a token was revoked or a member has left, and a certificate cannot be taken back. So a majority must still name
  * the same leader, and that leader must have the same members and the token.
  *
- * A voter renews without that. After a jump of the clocks its certificate is invalid, so nobody could ask it, and no
- * certificate would ever be issued again. It gains nothing that it could not have had just before it left.
+ * After a jump of the clocks, voters have invalid certificates, so nobody can ask them. The open connections of the quorum
+ * still work, though. So a voter also renews if this node keeps its leader and its members for `QUIET_MS`.
  */
-export function confirmGrant(grant: Grant, witnesses: Witnesses, done: (holds: boolean) => void): void {
+export function confirmGrant(
+  grant: Grant,
+  witnesses: Witnesses,
+  clock: Pick<Clock, 'schedule'>,
+  done: (holds: boolean) => void,
+): void {
+  if (!grant.isForVoter || grant.tokenId !== '') return askVoters(grant, witnesses, done);
+  let isDone = false;
+  const finish = (holds: boolean): void => {
+    if (isDone) return;
+    isDone = true;
+    timer.cancel();
+    done(holds);
+  };
+  const timer = clock.schedule(QUIET_MS, () => finish(fits(grant, witnesses.ownView())));
+  askVoters(grant, witnesses, (holds) => {
+    if (holds) finish(true);
+  });
+}
+
+function askVoters(grant: Grant, witnesses: Witnesses, done: (holds: boolean) => void): void {
   const { leaderId, voterIds } = grant;
-  if (grant.isForVoter && grant.tokenId === '') return done(true);
   const majority = Math.floor(voterIds.length / 2) + 1;
   let agreed = 0;
   let open = voterIds.length;
@@ -39,14 +64,18 @@ export function confirmGrant(grant: Grant, witnesses: Witnesses, done: (holds: b
   }
 }
 
-function askLeader(
-  { leaderId, topologyVersion, tokenId }: Grant,
-  witnesses: Witnesses,
-  done: (holds: boolean) => void,
-): void {
+function askLeader(grant: Grant, witnesses: Witnesses, done: (holds: boolean) => void): void {
+  const { leaderId, tokenId } = grant;
   witnesses.members(leaderId, (view) => {
-    if (view?.leaderId !== leaderId || view.topologyVersion !== topologyVersion) return done(false);
+    if (!fits(grant, view)) return done(false);
     if (tokenId === '') return done(true);
     witnesses.tokens(leaderId, (list) => done(list?.tokens.some((token) => token.tokenId === tokenId) ?? false));
   });
 }
+
+function fits({ leaderId, topologyVersion }: Grant, view: View | null): boolean {
+  return view?.leaderId === leaderId && view.topologyVersion === topologyVersion;
+}
+
+/** By default, a controller notices within three seconds that it is cut off. The node that asks waits for five. */
+const QUIET_MS = 4000;

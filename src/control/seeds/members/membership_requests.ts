@@ -192,6 +192,7 @@ export class MembershipRequests {
   #witnesses(link: MembersLink, changes: MemberChanges): Witnesses {
     const { nodeId } = this.#options.config;
     return {
+      ownView: () => (this.#options.group?.member.isLed === true ? this.#describe() : null),
       members: (id, answered) =>
         id === nodeId ? answered(this.#describe()) : link.askMember(id, Call.DescribeMembers, {}, answered),
       tokens: (id, answered) =>
@@ -214,7 +215,7 @@ export class MembershipRequests {
       };
       issueCertificate({ ...issuer, secret: this.#secret }, body, (response) => {
         if (response.certificate === '') return answer(response);
-        confirmGrant(grant, witnesses, (holds) => {
+        confirmGrant(grant, witnesses, ports.clock, (holds) => {
           if (holds && body.tokenId !== '') {
             ports.log.info('a join token got the certificate of a node', {
               audit: 'certificate-issued',

@@ -8,15 +8,22 @@ function outcomes(
   tokenId = 'valid',
   topologyVersion = 7,
   isForVoter = false,
+  laterView: ReturnType<Witnesses['ownView']> = { leaderId: 0, topologyVersion: 7 },
 ): boolean[] {
   const witnesses: Witnesses = {
+    ownView: () => laterView,
     members: (id, answered) => answered(leaders[id] === null ? null : { leaderId: leaders[id]!, topologyVersion: 7 }),
     tokens: (_, answered) => answered({ tokens: [{ tokenId: 'valid' }] }),
   };
   const found: boolean[] = [];
-  confirmGrant({ leaderId: 0, voterIds: [0, 1, 2], topologyVersion, tokenId, isForVoter }, witnesses, (holds) =>
-    found.push(holds),
-  );
+  const timers: (() => void)[] = [];
+  const schedule = (_: number, callback: () => void) => {
+    timers.push(callback);
+    return { cancel() {} };
+  };
+  const grant = { leaderId: 0, voterIds: [0, 1, 2], topologyVersion, tokenId, isForVoter };
+  confirmGrant(grant, witnesses, { schedule }, (holds) => found.push(holds));
+  for (const fire of timers) fire();
   return found;
 }
 
@@ -37,4 +44,11 @@ test('only a voter renews while the other voters cannot be asked', () => {
   deepEqual(outcomes([0, null, null], '', 7, true), [true]);
   deepEqual(outcomes([0, null, null], '', 7, false), [false]);
   deepEqual(outcomes([0, null, null], 'valid', 7, true), [false]);
+});
+
+test('a voter does not renew at a controller that turns out to be behind or cut off', () => {
+  deepEqual(outcomes([0, 0, 0], '', 6, true), [false]);
+  deepEqual(outcomes([0, 2, 2], '', 7, true, { leaderId: 2, topologyVersion: 7 }), [false]);
+  deepEqual(outcomes([0, null, null], '', 7, true, null), [false]);
+  deepEqual(outcomes([0, 0, 0], '', 7, true, null), [true]);
 });
