@@ -35,6 +35,12 @@ export function withTrustOf<Settings extends TlsSettings>(settings: Settings, ot
   return { ...settings, trust, clientAuth, refusesClients };
 }
 
+/** Whether two settings accept the same peers. Null stands for no TLS. */
+export function trustAlike(one: TlsSettings | null, other: TlsSettings | null): boolean {
+  if (one === null || other === null) return one === other;
+  return JSON.stringify(withTrustOf(one, one)) === JSON.stringify(withTrustOf(one, other));
+}
+
 export interface StoreFile {
   readonly path: string;
   /** As configured. The content decides, because Java also reads PKCS12 where JKS is configured. */

@@ -28,6 +28,7 @@ import { FoundPartitions } from '../metadata/partition_store.ts';
 import { PublishedOffset } from '../metadata/published_offset.ts';
 import type { Timer } from '../port/clock.ts';
 import type { ShardPorts } from '../port/shard_ports.ts';
+import { trustAlike } from '../port/tls.ts';
 import { auditCounts, AuditLog } from '../security/audit_log.ts';
 import { buildAuthorizer } from '../security/authorizer/acl_authorizer.ts';
 import { openLinks } from '../security/links.ts';
@@ -173,7 +174,7 @@ export class Shard implements ChannelHandler {
       timer,
       ...waking,
     };
-    this.#replicas = buildReplicas({ ...common, incarnationId, recoveryPoints }, this.#replicasHost(link));
+    this.#replicas = buildReplicas({ ...common, incarnationId, recoveryPoints }, this.#replicasHost(link, boot));
     const meters = meterContext(ports, config, memory);
     this.#addressQuotas = new AddressQuotas(meters, image, config, ports.network);
     // The first records of a cluster are its features and its users, in one batch.
@@ -381,7 +382,8 @@ export class Shard implements ChannelHandler {
     });
   }
 
-  #replicasHost(link: ReturnType<typeof openLinks>['toBrokers']): ReplicasHost {
+  #replicasHost(link: ReturnType<typeof openLinks>['toBrokers'], boot: ShardBoot): ReplicasHost {
+    let early = boot.earlyListeners ?? [];
     return {
       leaderships: {
         began: (replica) => startCoordinator(this.#coordinators, replica, this.#appends),
@@ -390,6 +392,10 @@ export class Shard implements ChannelHandler {
       forget: (slot) => this.#requests.forget(slot),
       configured: (effective) => {
         this.#network.gate.configure(effective);
+        // A node that has missed a change may have let in somebody who was shut out meanwhile. The others connect again.
+        const wasBehind = early.some(({ tls }, at) => !trustAlike(tls, effective.listeners[at]!.tls));
+        if (wasBehind) this.#network.connections.closeAll();
+        early = [];
         link.tls = effective.links.toBrokers.tls;
       },
       topicsDeleted: (names) => this.#coordinators.topicsDeleted(names),

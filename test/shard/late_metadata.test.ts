@@ -5,12 +5,14 @@ import { metadataRequest, metadataResponse } from '../../src/protocol/schema/03_
 import { createTopicsRequest, createTopicsResponse } from '../../src/protocol/schema/19_create_topics.ts';
 import { Shard } from '../../src/shard/shard.ts';
 import type { ShardBoot } from '../../src/shard/shard_boot.ts';
+import { resolveNode } from '../config/sources.ts';
 import { product } from '../simulation/product.ts';
 import type { NodeProgram } from '../simulation/sim_node.ts';
 import { SmallCodecs } from '../simulation/ports/small_codecs.ts';
 import { SmallNode } from './small_node.ts';
 
 const HIDDEN_MS = 500;
+const STORES = 'inter.broker.listener.name=SSL\nssl.keystore.location=/keys\nssl.truststore.location=/trusted';
 
 /** Runs shards that see nothing of what control publishes about the metadata until `HIDDEN_MS` after their start. */
 const lateProgram: NodeProgram = {
@@ -49,4 +51,28 @@ test('a shard listens without metadata, and opens its partitions when control ha
   node.start();
   machine.runUntil(() => node.state === 'up');
   assert.ok(describe().topics[0]!.partitions.every(({ leaderId }) => leaderId === 1));
+});
+
+test('a shard closes its early connections if the first metadata has other rules for who gets in', () => {
+  for (const isBehind of [false, true]) {
+    const machine = new SmallNode(
+      {},
+      {
+        ...lateProgram,
+        startShard(ports, given) {
+          const boot = given as ShardBoot;
+          // Nobody opens the added listener, so it needs no stores.
+          const { listeners } = boot.config;
+          const added = (clientAuth: string) =>
+            resolveNode(`listeners=SSL://127.0.0.1:1\n${STORES}\nssl.client.auth=${clientAuth}`).listeners[0]!;
+          const config = { ...boot.config, listeners: [...listeners, added('required')] };
+          const earlyListeners = [...listeners, added(isBehind ? 'none' : 'required')];
+          lateProgram.startShard(ports, { ...boot, config, earlyListeners });
+        },
+      },
+    );
+    const client = machine.connect();
+    machine.runUntil(() => machine.world.nowMs > 2 * HIDDEN_MS);
+    assert.equal(client.isOpen, !isBehind);
+  }
 });
