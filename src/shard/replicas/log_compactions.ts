@@ -196,6 +196,7 @@ export class LogCompactions {
       replica.compactionRemovesDeletions = !keepsDeletions;
       const made = planCompaction(log, range, { deleteRetentionMs, keepsDeletions }, unpacking, lastProducerBatches);
       replica.segmentsInCompaction = log.segments.slice(0, made.segments.length);
+      replica.compactionReadEpoch = replica.row.readEpoch;
       this.#endPlan(made);
     };
     if (replica.leader === null) log.flush(plan);
@@ -224,7 +225,8 @@ export class LogCompactions {
   /** Returns whether the log is still as it was planned. */
   #abandon(replica: Replica | null, isHopeless: boolean, why: string): boolean {
     if (replica === null) return false;
-    const isAsPlanned = this.#isAllAsPlanned(replica);
+    // A run also reads the transaction indexes of later segments. One that was truncated meanwhile looks damaged.
+    const isAsPlanned = replica.row.readEpoch === replica.compactionReadEpoch && this.#isAllAsPlanned(replica);
     if (isAsPlanned && isHopeless) replica.cannotBeCompacted = true;
     this.#end(replica, isAsPlanned ? why : '');
     return isAsPlanned;

@@ -84,6 +84,8 @@ export class Replica {
   retentionTrouble: ReplicaTrouble | null = null;
   /** The closed segments that a background thread is compacting, or null. Retention leaves them alone meanwhile. */
   segmentsInCompaction: readonly Readonly<Segment>[] | null = null;
+  /** The `readEpoch` of the row when that compaction was planned. */
+  compactionReadEpoch = 0;
   /** True if that compaction may remove tombstones and markers. */
   compactionRemovesDeletions = false;
   /** True if a compaction has failed and would fail again with the same configs. */

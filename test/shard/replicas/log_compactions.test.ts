@@ -8,7 +8,13 @@ import { LogFailure } from '../../../src/log/log_failure.ts';
 import type { PartitionLog } from '../../../src/log/partition_log.ts';
 import { codecOf } from '../../../src/protocol/codec.ts';
 import { RecoveryPoints, recoveryPointsBytes } from '../../../src/shared-memory/recovery_points.ts';
-import { planRequest, planResponse, replaceRequest, replaceResponse } from '../../../src/calls/compaction_calls.ts';
+import {
+  abandonRequest,
+  planRequest,
+  planResponse,
+  replaceRequest,
+  replaceResponse,
+} from '../../../src/calls/compaction_calls.ts';
 import { LogCompactions } from '../../../src/shard/replicas/log_compactions.ts';
 import type { Replica } from '../../../src/shard/replicas/replica.ts';
 import { append, encodeModelBatch, plainBatch } from '../../log/compaction/compaction_machine.ts';
@@ -16,8 +22,8 @@ import { LogMachine } from '../../log/log_machine.ts';
 
 const SLOT = 1;
 
-/** Has a log with three closed segments planned and asks for the replacement of each. */
-function beginReplacing(isr = [1, 2]) {
+/** Has a log with three closed segments planned. */
+function planned(isr = [1, 2]) {
   const machine = new LogMachine(1);
   const log = machine.open({ segmentBytes: 200, gapsAllowed: true });
   for (let offset = 0; offset < 4; offset++) {
@@ -41,6 +47,12 @@ function beginReplacing(isr = [1, 2]) {
     },
   );
   machine.world.runFor(100);
+  return { machine, log, owner, calls, target, replica, keepsDeletions, running, recoveryPoints };
+}
+
+/** Asks for the replacement of each planned segment. */
+function beginReplacing(isr?: number[]) {
+  const { owner, calls, target, replica, keepsDeletions, running, recoveryPoints } = planned(isr);
   const request = { replaced: [0, 1, 2].map((base) => ({ old: [base] })), cleanedTo: 3 };
   const responses: unknown[] = [];
   calls.ask(
@@ -98,6 +110,21 @@ test('a plan keeps tombstones and markers while a replica is outside the ISR, an
   }
 });
 
+test('a log is not given up for damage that a truncation behind the planned segments can explain', () => {
+  for (const isTruncated of [false, true]) {
+    const { machine, log, calls, target, replica } = planned();
+    if (isTruncated) assert.equal(machine.truncate(log, 3), null);
+    const request = { isHopeless: true, damagedSegment: -1, why: 'the index of aborted transactions is missing' };
+    calls.ask(
+      1,
+      nodeCall(Call.AbandonCompaction, target),
+      (writer) => codecOf(abandonRequest).encode(writer, 0, request),
+      () => {},
+    );
+    assert.equal(replica.cannotBeCompacted, !isTruncated);
+  }
+});
+
 function compactionsOf(machine: LogMachine, log: PartitionLog) {
   const { clock, row } = machine;
   const topicConfig = {
@@ -120,6 +147,7 @@ function compactionsOf(machine: LogMachine, log: PartitionLog) {
     leadership: { replicas: [1, 2], isr: [1, 2] },
     failure: null as LogFailure | null,
     segmentsInCompaction: null,
+    cannotBeCompacted: false,
   };
   const recoveryPoints = new RecoveryPoints(new SharedArrayBuffer(recoveryPointsBytes(2)));
   const owner = new LogCompactions(clock, recoveryPoints, {
