@@ -18,6 +18,8 @@ export const COMPARING_TOOL = -2;
 export class FetchPlan {
   /** What `PlanPool` has counted for it. Outlasts `reset`, as the arrays do. */
   countedBytes = 0;
+  /** What `PlanPool` lets it take without counting. */
+  freeBytes = 0;
   version = 0;
   maxWaitMs = 0;
   minBytes = 0;
@@ -98,8 +100,9 @@ export class FetchPlan {
     if (this.aborted.size > 0) this.aborted.clear();
     if (this.epochEnds.size > 0) this.epochEnds.clear();
     if (this.diverging.size > 0) this.diverging.clear();
-    // Plans are reused, and must not keep sessions alive.
+    // Plans are reused, and must not keep sessions or names alive.
     this.members.length = 0;
+    for (let at = 0; at < this.topicCount; at++) this.topics[at]!.nameBytes = NO_BYTES;
     this.topicCount = 0;
     this.partitionCount = 0;
     this.isParked = false;

@@ -8,31 +8,46 @@ export class PlanPool {
   readonly #idle: FetchPlan[] = [];
   /** The sum of `countedBytes` over all plans, idle or not. */
   #bytes = 0;
+  /** The same for `freeBytes`. */
+  #freeBytes = 0;
 
   take(): FetchPlan {
-    return this.#idle.pop() ?? new FetchPlan();
+    return this.#idle.pop() ?? this.#create();
   }
 
   /** Counts a plan that was filled from a request of this size. Returns whether its fetch may wait. */
   hold(plan: FetchPlan, requestBytes: number): boolean {
-    const bytes = requestBytes + plan.topicCount * TOPIC_BYTES + plan.partitionCount * PARTITION_BYTES - FREE_BYTES;
+    const bytes = requestBytes + plan.topicCount * TOPIC_BYTES + plan.partitionCount * PARTITION_BYTES - plan.freeBytes;
     if (bytes > plan.countedBytes) {
       this.#bytes += bytes - plan.countedBytes;
       plan.countedBytes = bytes;
     }
-    while (this.#bytes > BYTES_MAX && this.#idle.length > 0) this.#bytes -= this.#idle.pop()!.countedBytes;
+    while (this.#bytes > BYTES_MAX && this.#idle.length > 0) this.#drop(this.#idle.pop()!);
     return plan.countedBytes === 0 || this.#bytes <= BYTES_MAX;
   }
 
   give(plan: FetchPlan): void {
-    if (this.#bytes > BYTES_MAX) this.#bytes -= plan.countedBytes;
+    if (this.#bytes > BYTES_MAX) this.#drop(plan);
     else this.#idle.push(plan);
+  }
+
+  #create(): FetchPlan {
+    const plan = new FetchPlan();
+    plan.freeBytes = this.#freeBytes < BYTES_MAX ? FREE_BYTES : CROWDED_FREE_BYTES;
+    this.#freeBytes += plan.freeBytes;
+    return plan;
+  }
+
+  #drop(plan: FetchPlan): void {
+    this.#bytes -= plan.countedBytes;
+    this.#freeBytes -= plan.freeBytes;
   }
 }
 
 /** Estimates. */
 const TOPIC_BYTES = 512;
 const PARTITION_BYTES = 256;
-/** A fetch of up to about 200 partitions may wait whatever others do. */
+/** A fetch of up to about 200 partitions may wait whatever large ones do. Beside thousands of others, it may have about ten. */
 const FREE_BYTES = 64 * 1024;
+const CROWDED_FREE_BYTES = 4096;
 const BYTES_MAX = 256 * 1024 * 1024;

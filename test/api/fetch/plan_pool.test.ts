@@ -27,3 +27,17 @@ test('a plan that has grown counts while a small fetch uses it, and makes space 
   pool.give(grown);
   ok(pool.hold(next, 100 * MIB));
 });
+
+test('thousands of fetches of medium size do not all wait, but a tiny one does', () => {
+  const pool = new PlanPool();
+  const waiting = Array.from({ length: 10_000 }, () => pool.hold(pool.take(), 60_000)).filter(Boolean).length;
+  ok(waiting > 8000 && waiting < 9000);
+  ok(pool.hold(pool.take(), 2000));
+});
+
+test('a plan that is used again forgets the names of unknown topics', () => {
+  const plan = new PlanPool().take();
+  plan.addTopic().nameBytes = new Uint8Array(4000);
+  plan.reset();
+  equal(plan.topics[0]!.nameBytes.length, 0);
+});
