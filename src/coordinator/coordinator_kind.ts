@@ -51,7 +51,8 @@ export interface CoordinatorApi<State> {
   readonly kind: CallKind;
   /** True if the decoded request stays in memory while it waits for the log. */
   readonly waitsDecoded: boolean;
-  execute(call: ReceivedCall, state: State): void;
+  /** @param keeps is told the number of array elements of a request that waits decoded, before it is executed */
+  execute(call: ReceivedCall, state: State, keeps?: (elements: number) => void): void;
   /** Answers with an error, encoded as a response of this API. */
   reject(call: ReceivedCall, errorCode: ErrorCode): void;
 }
@@ -84,9 +85,11 @@ export function coordinatorApi<State, Q extends Fields, R extends Fields>(
   return {
     kind,
     waitsDecoded: api.waitsDecoded ?? false,
-    execute(call, state) {
+    execute(call, state, keeps) {
       const body = argumentsOf(kind, call);
-      if (body !== null) api.execute(body, clientOf(call), state, answerOf(kind, call), () => call.fail());
+      if (body === null) return;
+      if (api.waitsDecoded === true) keeps?.(call.body.elementsRead);
+      api.execute(body, clientOf(call), state, answerOf(kind, call), () => call.fail());
     },
     reject(call, errorCode) {
       const body = argumentsOf(kind, call);

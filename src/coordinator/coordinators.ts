@@ -7,6 +7,7 @@ import type { Kernels } from '../port/kernels.ts';
 import type { Log } from '../port/log.ts';
 import type { Mailbox } from '../port/mailbox.ts';
 import { ErrorCode } from '../protocol/errors.ts';
+import { CallMemory } from './call_memory.ts';
 import { commitsExecutor } from './commit_survey.ts';
 import type { CoordinatorApi, CoordinatorKind } from './coordinator_kind.ts';
 import {
@@ -83,8 +84,7 @@ export class Coordinators {
   readonly #byTopic = new Map<string, Registered>();
   readonly #bySlot = new Map<number, Hosted>();
   readonly #steps: StepQueue;
-  /** Size of the large calls that are not answered yet. */
-  #largeCallBytes = 0;
+  readonly #callMemory = new CallMemory();
   #unflushed: { flush(): void }[] = [];
 
   constructor(options: CoordinatorsOptions) {
@@ -185,27 +185,7 @@ export class Coordinators {
     const coordinator = isLed ? hosted.coordinator : null;
     const state = coordinator?.state ?? null;
     if (state === null) api.reject(call, coordinator?.rejection ?? ErrorCode.NOT_COORDINATOR);
-    else if (api.waitsDecoded && call.body.remaining > SMALL_CALL_BYTES) this.#executeLarge(call, api, state);
-    else api.execute(call, state);
-  }
-
-  /** A decoded request takes ten times its size, and all shards can send large ones while the log is slow. */
-  #executeLarge(call: ReceivedCall, api: CoordinatorApi<AnyState>, state: AnyState): void {
-    if (this.#largeCallBytes > LARGE_CALL_BYTES_MAX) return api.reject(call, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
-    const bytes = call.body.remaining;
-    this.#largeCallBytes += bytes;
-    const counted: ReceivedCall = {
-      ...call,
-      answer: (write) => {
-        this.#largeCallBytes -= bytes;
-        call.answer(write);
-      },
-      fail: () => {
-        this.#largeCallBytes -= bytes;
-        call.fail();
-      },
-    };
-    api.execute(counted, state);
+    else this.#callMemory.execute(call, api, state);
   }
 
   /** Answers the surveys of the HTTP thread from now on. They are long work, so no turn spends much time on them. */
@@ -267,7 +247,3 @@ function checkRetention({ registered, stalls, hasRetention }: Hosted): void {
   if (hasRetention()) stalls.report('retention', registered.messages.retention);
   else stalls.clear('retention');
 }
-
-const SMALL_CALL_BYTES = 4096;
-/** Enough for 800,000 offsets that wait for the log together. */
-const LARGE_CALL_BYTES_MAX = 16 * 1024 * 1024;

@@ -38,8 +38,8 @@ export function groupKind(options: GroupKindOptions): CoordinatorKind<GroupRecor
     apis: groupApis.map((api) => ({
       ...api,
       // The client id of a member is stored with its group.
-      execute: (call, state) =>
-        fitsWhenEncoded(call.client!.clientId, kernels) ? api.execute(call, state) : call.fail(),
+      execute: (call, state, keeps) =>
+        fitsWhenEncoded(call.client!.clientId, kernels) ? api.execute(call, state, keeps) : call.fail(),
     })),
     executors: (partitions) => [listGroups(partitions, log)],
     *survey(states, survey) {
