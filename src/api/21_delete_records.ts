@@ -31,7 +31,7 @@ type PartitionResponse = { -readonly [Name in keyof Response['topics'][number]['
  * their start offsets too.
  *
  *     served by  the owners of the partitions, gathered
- *     bound      the frame
+ *     bound      2 minutes of waiting for followers
  *     errors     UNKNOWN_TOPIC_OR_PARTITION NOT_LEADER_OR_FOLLOWER KAFKA_STORAGE_ERROR OFFSET_OUT_OF_RANGE
  *                INVALID_TOPIC_EXCEPTION POLICY_VIOLATION REQUEST_TIMED_OUT TOPIC_AUTHORIZATION_FAILED
  */
@@ -52,7 +52,7 @@ export class DeleteRecordsHandler implements ApiHandler {
       partitions.map(({ offset }, at) => ({
         name,
         offset: nearestOffset(offset),
-        timeoutMs: Math.max(body.timeoutMs, 0),
+        timeoutMs: Math.min(Math.max(body.timeoutMs, 0), WAIT_MS_MAX),
         into: response.topics[topicAt]!.partitions[at]! as PartitionResponse,
       })),
     );
@@ -84,6 +84,9 @@ export class DeleteRecordsHandler implements ApiHandler {
     askOwner(host, row, Call.DeleteRecords, client, offset, answered, timeoutMs);
   }
 }
+
+/** A request keeps its memory while it waits, even after its client has left, and other requests may need that memory. */
+const WAIT_MS_MAX = 120_000;
 
 /**
  * Returns the nearest offset that fits a number. An offset that does not fit is outside every log, and so is the

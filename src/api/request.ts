@@ -91,6 +91,8 @@ export class Request {
   /** What `RequestMemory` has counted for the decoded request and for its unfinished response. Zero in the pool. */
   decodedBytes = 0;
   heldResponseBytes = 0;
+  /** The same for the list from which its response is written. */
+  listedBytes = 0;
   /** Where `decodedBytes` are counted. */
   decodedShare: DecodedShare | null = null;
   /** True if the connection has closed, so that nobody reads the response. */

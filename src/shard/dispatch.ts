@@ -16,9 +16,13 @@ import type { AppendRouter } from './append_routing.ts';
 import { LoginWork } from './login_work.ts';
 import { PAUSED_FOR_THROTTLE, type Connection } from './network/connection.ts';
 import type { Connections } from './network/connections.ts';
-import type { RequestPool } from './request_pool.ts';
+import { SMALL_FRAME_BYTES } from './request_memory.ts';
+import { requestsMaxFor, type RequestPool } from './request_pool.ts';
 import type { Requests } from './requests.ts';
 import type { SendBuffers } from './network/send_buffers.ts';
+
+/** A share of the heap, or a number of requests in use. */
+type Limit = DecodedShare | number;
 
 /**
  * Begins requests in the order of their connection, as many as may overlap. A turn begins a limited number for each
@@ -44,8 +48,8 @@ export class Dispatcher {
   readonly #withoutCredit = new Set<Connection>();
   /** Connections whose next request waits until responses take less memory. */
   readonly #withoutSpace = new Set<Connection>();
-  /** Connections whose next request waits until the decoded requests of its share take less memory. */
-  readonly #withoutHeap = new Map<DecodedShare, Set<Connection>>();
+  /** Connections whose next request waits until other requests have ended. */
+  readonly #withoutRoom = new Map<Limit, Set<Connection>>();
 
   constructor(
     arena: Arena,
@@ -80,18 +84,18 @@ export class Dispatcher {
   }
 
   get #hasMemoryAgain(): boolean {
-    if (this.#withoutHeap.size > 0 && this.#withoutHeap.keys().some(({ freeBytes }) => freeBytes >= 0)) return true;
+    if (this.#withoutRoom.size > 0 && this.#withoutRoom.keys().some((limit) => this.#hasRoom(limit))) return true;
     return this.#withoutSpace.size > 0 && !this.#buffers.isOverdrawn;
   }
 
   /** Begins requests of every connection that has some queued. */
   run(): void {
-    if (this.#hasMemoryAgain) this.#resumeWithMemory();
     // Paused requests come first, or new ones could use up the codecs in every turn.
     this.#requests.codecs.beginTurn();
     this.#loginWork.beginTurn();
     this.#requests.proceedPaused(this.#runConnection);
     this.#heartbeats.beginTurn(this.#runWithShare);
+    if (this.#hasMemoryAgain) this.#resumeWithMemory();
     for (const connection of this.#connections.takeRunnable()) this.#runWithShare(connection);
   }
 
@@ -106,16 +110,20 @@ export class Dispatcher {
   forget(connection: Connection): void {
     this.#withoutCredit.delete(connection);
     this.#withoutSpace.delete(connection);
-    for (const waiting of this.#withoutHeap.values()) waiting.delete(connection);
+    for (const waiting of this.#withoutRoom.values()) waiting.delete(connection);
   }
 
   #resumeWithMemory(): void {
     for (const connection of this.#withoutSpace) this.#connections.run(connection);
     this.#withoutSpace.clear();
-    for (const [share, waiting] of this.#withoutHeap) {
-      if (share.freeBytes < 0) continue;
-      for (const connection of waiting) this.#connections.run(connection);
-      this.#withoutHeap.delete(share);
+    for (const [limit, waiting] of this.#withoutRoom) {
+      // These begin at once and in order, or a busy connection could take the room again and again.
+      for (const connection of waiting) {
+        if (!this.#hasRoom(limit)) break;
+        waiting.delete(connection);
+        this.#runWithShare(connection);
+      }
+      if (waiting.size === 0) this.#withoutRoom.delete(limit);
     }
   }
 
@@ -139,11 +147,13 @@ export class Dispatcher {
         this.#withoutCredit.add(connection);
         return;
       }
-      if (!isProduce && this.#buffers.isOverdrawn && !this.#isOfController(connection)) {
+      if (!isProduce && this.#buffers.isOverdrawn && !this.#isUrgent(connection, apiKey, length)) {
         this.#withoutSpace.add(connection);
         return;
       }
-      if (!isProduce && !isLogin && this.#waitsForHeap(connection, apiKey, length)) return;
+      if (!isLogin && this.#waitsForHeap(connection, apiKey, length)) return;
+      if (this.#waitsFor(requestsMaxFor(apiKey), connection)) return;
+      connection.lacksRoomSinceMs = Infinity;
       const isHeartbeat = apiKey === ApiKey.ConsumerGroupHeartbeat || apiKey === ApiKey.StreamsGroupHeartbeat;
       if (isHeartbeat && !this.#heartbeats.admit(connection)) return;
       const mustWait = begun === REQUESTS_A_TURN || (isLogin && this.#loginWork.isTurnUsed);
@@ -177,15 +187,37 @@ export class Dispatcher {
     return connection.isPausedFor(PAUSED_FOR_THROTTLE);
   }
 
-  /** Lets a connection wait if there is no memory to decode its next request. Returns whether it did. */
+  /** Lets a connection wait if there is no memory for its next request. Returns whether it did. */
   #waitsForHeap(connection: Connection, apiKey: number, length: number): boolean {
-    const share = this.#requests.memory.shareOf(apiKey, length);
-    if (share.freeBytes >= 0 || NOT_COUNTED.has(apiKey) || this.#isOfController(connection)) return false;
-    this.#withoutHeap.set(share, (this.#withoutHeap.get(share) ?? new Set<Connection>()).add(connection));
+    const { memory } = this.#requests;
+    if (apiKey === ApiKey.Produce) return this.#waitsFor(memory.ofAppends, connection);
+    if (NOT_COUNTED.has(apiKey)) return false;
+    const ofLists = memory.shareOfLists(apiKey);
+    if (ofLists !== undefined && this.#waitsFor(ofLists, connection)) return true;
+    return this.#waitsFor(memory.shareOf(apiKey, length, this.#isOfController(connection)), connection);
+  }
+
+  #waitsFor(limit: Limit, connection: Connection): boolean {
+    if (this.#hasRoom(limit)) return false;
+    this.#withoutRoom.set(limit, (this.#withoutRoom.get(limit) ?? new Set<Connection>()).add(connection));
+    connection.lacksRoomSinceMs = Math.min(connection.lacksRoomSinceMs, this.#requests.nowMs);
     return true;
   }
 
-  /** Controllers do not wait for slow clients. Otherwise these could end the leadership of a node. */
+  #hasRoom(limit: Limit): boolean {
+    return typeof limit === 'number' ? this.#pool.inUse < limit : limit.freeBytes >= 0;
+  }
+
+  /**
+   * Whether a request begins although responses lack memory. Controllers do not wait for slow clients, or these could end
+   * the leadership of a node. But administrators use their listeners too, and can ask for long responses.
+   */
+  #isUrgent(connection: Connection, apiKey: number, length: number): boolean {
+    if (!this.#isOfController(connection)) return false;
+    if (apiKey === ApiKey.DescribeConfigs || this.#requests.memory.shareOfLists(apiKey) !== undefined) return false;
+    return length <= SMALL_FRAME_BYTES || apiTable.get(apiKey)?.onClients !== true;
+  }
+
   #isOfController({ listener }: Connection): boolean {
     return this.#requests.node.isControllerListener(listener);
   }
@@ -239,6 +271,10 @@ export class Dispatcher {
     } else if (api.authorizer.isEnabled && this.#isTooEarly(connection, request, entry)) {
       api.closeConnection(request, describeEarlyRequest(entry, request.session.principal));
     } else {
+      // The share is chosen now, because an Envelope turns into the request that it carries.
+      if (!isProduce) {
+        request.decodedShare = api.memory.shareOf(header.apiKey, length, this.#isOfController(connection));
+      }
       api.tracer?.begin(request, api);
       // A stranger is nobody whose quota could be charged.
       if (api.image.quotas.isEmpty || connection.isStranger) api.handlers.of(header.apiKey).handle(request, api);

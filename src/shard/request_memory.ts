@@ -1,5 +1,6 @@
 import type { DecodedShare, Request } from '../api/request.ts';
 import { apiTable } from '../api/table.ts';
+import { ApiKey } from '../protocol/api_keys.ts';
 
 /**
  * Counts the heap that unfinished requests hold. The arena bounds their frames, but a decoded request can be a hundred
@@ -8,23 +9,51 @@ import { apiTable } from '../api/table.ts';
 export class RequestMemory {
   readonly #ofLarge: DecodedShare = { freeBytes: LARGE_REQUESTS_BYTES_MAX };
   /** By API. Requests that wait for a dead node must not keep out those that do not need it. */
-  readonly #ofSmall = new Map<number, DecodedShare>(
-    [...apiTable.keys()].map((key) => [key, { freeBytes: SMALL_REQUESTS_BYTES_MAX }]),
-  );
+  readonly #ofSmall = sharesOf(apiTable.keys(), SMALL_REQUESTS_BYTES_MAX);
+  /** Listeners for controllers have their own shares. Otherwise clients could end the leadership of a node. */
+  readonly #onControllers = {
+    ofSmall: sharesOf(apiTable.keys(), SMALL_REQUESTS_BYTES_MAX),
+    ofAdministrators: { freeBytes: CONTROLLER_REQUESTS_BYTES_MAX },
+    ofNodes: { freeBytes: CONTROLLER_REQUESTS_BYTES_MAX },
+  };
+  readonly #ofLists = sharesOf(LISTING, LISTS_BYTES_MAX);
+  /** For appends without an outcome. They outlast both the frame and the response of their request. */
+  readonly ofAppends: DecodedShare = { freeBytes: APPENDS_BYTES_MAX };
   readonly #ofProduce: DecodedShare = { freeBytes: PRODUCE_BYTES_MAX };
   #responseBytes = 0;
 
   /** Returns the share against which a request counts. None may be decoded while its share is overdrawn. */
-  shareOf(apiKey: number, frameBytes: number): DecodedShare {
-    return frameBytes > SMALL_FRAME_BYTES ? this.#ofLarge : (this.#ofSmall.get(apiKey) ?? this.#ofLarge);
+  shareOf(apiKey: number, frameBytes: number, isOfController = false): DecodedShare {
+    const { ofSmall, ofAdministrators, ofNodes } = this.#onControllers;
+    const small = frameBytes > SMALL_FRAME_BYTES ? undefined : (isOfController ? ofSmall : this.#ofSmall).get(apiKey);
+    if (small !== undefined) return small;
+    if (!isOfController) return this.#ofLarge;
+    return apiTable.get(apiKey)?.onClients === false ? ofNodes : ofAdministrators;
+  }
+
+  /** Returns the share of an API whose requests can list all that the cluster has. None may begin while it is overdrawn. */
+  shareOfLists(apiKey: number): DecodedShare | undefined {
+    return this.#ofLists.get(apiKey);
+  }
+
+  /** Counts the list from which an unfinished request writes its response, if its API has one. */
+  holdList(request: Request, topicCount: number): void {
+    const share = this.#ofLists.get(request.apiKey);
+    if (share === undefined) return;
+    request.listedBytes = request.apiKey === ApiKey.Metadata ? topicCount * LISTED_TOPIC_BYTES : LIST_BYTES;
+    share.freeBytes -= request.listedBytes;
+  }
+
+  releaseList(request: Request): void {
+    this.#ofLists.get(request.apiKey)!.freeBytes += request.listedBytes;
+    request.listedBytes = 0;
   }
 
   /** Counts a request that keeps this many decoded elements, and the texts of this many bytes, until it is answered. */
-  holdDecoded(request: Request, share: DecodedShare, elements: number, textBytes = 0): void {
+  holdDecoded(request: Request, elements: number, textBytes: number): void {
     // One character beyond Latin-1 makes each character of its string take two bytes.
-    request.decodedBytes = Math.max(elements * ELEMENT_BYTES, 2 * textBytes);
-    request.decodedShare = share;
-    share.freeBytes -= request.decodedBytes;
+    request.decodedBytes = Math.max(elements * ELEMENT_BYTES, 2 * textBytes, REQUEST_BYTES);
+    request.decodedShare!.freeBytes -= request.decodedBytes;
   }
 
   /**
@@ -57,11 +86,38 @@ export class RequestMemory {
   }
 }
 
+function sharesOf(apiKeys: Iterable<number>, freeBytes: number): ReadonlyMap<number, DecodedShare> {
+  return new Map(Array.from(apiKeys, (apiKey) => [apiKey, { freeBytes }]));
+}
+
+const LISTING = [
+  ApiKey.Metadata,
+  ApiKey.ListGroups,
+  ApiKey.ListTransactions,
+  ApiKey.ListConfigResources,
+  ApiKey.DescribeAcls,
+  ApiKey.DescribeLogDirs,
+  ApiKey.DescribeDelegationToken,
+  ApiKey.DescribeClientQuotas,
+  ApiKey.DescribeUserScramCredentials,
+  ApiKey.DescribeTraffic,
+  ApiKey.DescribeCommits,
+];
+const LISTS_BYTES_MAX = 127 * 1024 * 1024;
+/** An estimate for a large cluster. Only Metadata is frequent enough to need a better one. */
+const LIST_BYTES = 16 * 1024 * 1024;
+const LISTED_TOPIC_BYTES = 12;
+/** What an append takes in the queue of its partition, and on its way back from another shard. */
+export const APPEND_BYTES = 128;
+const APPENDS_BYTES_MAX = 256 * 1024 * 1024;
+/** The least that a request counts. So the short requests of one API cannot take the whole pool. */
+const REQUEST_BYTES = 512;
 /** An element of an array in a request, with its place in the response. */
 const ELEMENT_BYTES = 256;
-const SMALL_FRAME_BYTES = 1024;
+export const SMALL_FRAME_BYTES = 1024;
 const SMALL_REQUESTS_BYTES_MAX = 8 * 1024 * 1024;
 const LARGE_REQUESTS_BYTES_MAX = 128 * 1024 * 1024;
+const CONTROLLER_REQUESTS_BYTES_MAX = 64 * 1024 * 1024;
 const PRODUCE_BYTES_MAX = 128 * 1024 * 1024;
 const FREE_PRODUCE_BYTES = 4096;
 const RESPONSE_BYTES_MAX = 256 * 1024 * 1024;

@@ -29,7 +29,7 @@ export class RequestPool {
 
   /** Returns null if the maximum number of requests is taken. */
   take(apiKey = -1): Request | null {
-    if (this.inUse >= REQUESTS_MAX - leftToOthers(apiKey)) return null;
+    if (this.inUse >= requestsMaxFor(apiKey)) return null;
     const request = this.#free.pop() ?? this.#create();
     request.isOut = true;
     return request;
@@ -50,6 +50,11 @@ export class RequestPool {
     this.#all.push(request);
     return request;
   }
+}
+
+/** Returns the number of requests in use from which on none of this API begins. */
+export function requestsMaxFor(apiKey: number): number {
+  return REQUESTS_MAX - leftToOthers(apiKey);
 }
 
 /** These requests can wait for minutes, even after their clients have left. They must not silence the shard. */

@@ -5,7 +5,7 @@ import type { ResponseMemory, ApiHost, HostView, LogDirectoryView, NodeView, Pau
 import type { MeteredCodecs } from '../api/metered_codecs.ts';
 import type { ReplicationQuota } from '../api/fetch/replication_quota.ts';
 import type { ClientQuotas } from '../api/quotas/client_quotas.ts';
-import type { DecodedShare, Request } from '../api/request.ts';
+import type { Request } from '../api/request.ts';
 import { assert } from '../base/assert.ts';
 import { ByteReader, type ByteWriter } from '../base/bytes.ts';
 import { empty } from '../base/empty.ts';
@@ -39,11 +39,12 @@ import type { Connections } from './network/connections.ts';
 import { ConvertedBatches } from './converted_batches.ts';
 import type { LeaderAppends } from './replicas/leader_appends.ts';
 import type { ParkedFetches } from './parked_fetches.ts';
-import { RequestMemory } from './request_memory.ts';
+import { APPEND_BYTES, RequestMemory } from './request_memory.ts';
 import type { RequestPool } from './request_pool.ts';
 import type { RequestTiming } from './request_timing.ts';
 import { SteppedRequests } from './stepped_requests.ts';
 import type { RequestTracer } from './tracing/request_tracer.ts';
+import { UNCOUNTED_CALLS_MAX, WaitingCalls } from './waiting_calls.ts';
 
 export interface RequestsOptions extends HostView {
   readonly quotas: ClientQuotas;
@@ -110,6 +111,7 @@ export class Requests implements ApiHost, AppendSink {
   readonly #body: ByteReader;
   readonly #timers = new TimerQueue();
   readonly #stepped = new SteppedRequests();
+  readonly #waitingCalls = new WaitingCalls();
   /** Paused requests that can proceed. A connection has at most one. */
   readonly #resumed: (readonly [Request, PausedRequest])[] = [];
   readonly #converted: ConvertedBatches;
@@ -181,6 +183,7 @@ export class Requests implements ApiHost, AppendSink {
   complete(request: Request): void {
     assert(!request.done, 'a request is answered once');
     request.done = true;
+    if (request.listedBytes > 0) this.memory.releaseList(request);
     if (request.account !== null) this.quotas.complete(request, this);
     // A Fetch without a plan is for the metadata or the members, so it comes from a node.
     request.isFollowerFetch = request.apiKey === ApiKey.Fetch && (request.fetch?.replicaId ?? 0) >= 0;
@@ -207,7 +210,7 @@ export class Requests implements ApiHost, AppendSink {
   }
 
   holdDecoded(request: Request): boolean {
-    if (this.#shareOf(request).freeBytes < 0) return false;
+    if (request.decodedShare!.freeBytes < 0) return false;
     this.countDecoded(request);
     return true;
   }
@@ -216,17 +219,14 @@ export class Requests implements ApiHost, AppendSink {
   countDecoded(request: Request): void {
     const { end, elementsRead } = this.#body;
     if (request.done || request.decodedBytes > 0 || end !== request.bodyEnd) return;
-    this.memory.holdDecoded(request, this.#shareOf(request), elementsRead, end - request.bodyStart);
+    this.memory.holdDecoded(request, elementsRead, end - request.bodyStart);
+    this.memory.holdList(request, this.image.topicCount);
   }
 
   /** Counts a Produce request that has handed out all its batches. Without space, it times out at once. */
   countProduce(request: Request): void {
     if (request.done || request.acks !== -1 || this.memory.holdProduce(request)) return;
     this.handlers.produce.expire(request, this);
-  }
-
-  #shareOf({ apiKey, bodyEnd, framePlace }: Request): DecodedShare {
-    return this.memory.shareOf(apiKey, bodyEnd - framePlace);
   }
 
   pause(request: Request): void {
@@ -283,6 +283,7 @@ export class Requests implements ApiHost, AppendSink {
   closeConnection(request: Request, why: string): void {
     request.done = true;
     request.closes = true;
+    if (request.listedBytes > 0) this.memory.releaseList(request);
     // A handler knows only that its request could not be decoded.
     if (this.#body.longNamesLeft < 0 && this.#body.end === request.bodyEnd) {
       this.#body.longNamesLeft = 0;
@@ -324,6 +325,7 @@ export class Requests implements ApiHost, AppendSink {
   ): void {
     request.parts++;
     request.frameUsers++;
+    this.memory.ofAppends.freeBytes -= APPEND_BYTES;
     if (this.shards > 1) (request.origin as Connection).majority.add(owner);
     if (owner === this.#options.thread) {
       const { appends, arena } = this.#options;
@@ -360,6 +362,7 @@ export class Requests implements ApiHost, AppendSink {
     recordErrorsAt: number,
   ): void {
     const request = this.#options.pool.at(ref);
+    this.memory.ofAppends.freeBytes += APPEND_BYTES;
     this.handlers.produce.appended(
       request,
       this,
@@ -397,11 +400,13 @@ export class Requests implements ApiHost, AppendSink {
     answered: (response: ByteReader | null) => void,
   ): void {
     const { calls, timer } = this.#options;
+    const counted = calls.waiting < UNCOUNTED_CALLS_MAX ? answered : this.#waitingCalls.admit(header.kind, answered);
+    if (counted === null) return answered(null);
     const payer = header.client?.payer;
-    if (payer === undefined) return calls.ask(thread, header, write, answered);
+    if (payer === undefined) return calls.ask(thread, header, write, counted);
     calls.ask(thread, header, write, (response) => {
       const former = timer.switchTo(payer);
-      answered(response);
+      counted(response);
       timer.switchTo(former);
     });
   }
@@ -559,6 +564,7 @@ export class Requests implements ApiHost, AppendSink {
     for (const piece of request.pieces) this.#options.responses.giveBack(piece);
     empty(request.pieces);
     if (request.fetch !== null) this.handlers.fetch.forget(request);
+    if (request.listedBytes > 0) this.memory.releaseList(request);
     if (request.decodedBytes + request.heldResponseBytes > 0) this.memory.release(request);
     request.done = true;
     this.#options.pool.give(request);

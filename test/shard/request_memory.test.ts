@@ -1,7 +1,11 @@
 /** Requests whose work or answer is a multiple of their size. */
 import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import { test } from 'node:test';
+import type { ApiHost } from '../../src/api/host.ts';
 import type { Request } from '../../src/api/request.ts';
+import { ByteReader, ByteWriter } from '../../src/base/bytes.ts';
+import type { ReceivedCall } from '../../src/calls/call_header.ts';
+import { ownerRequest } from '../../src/calls/partition_calls.ts';
 import { ApiKey } from '../../src/protocol/api_keys.ts';
 import { codecOf } from '../../src/protocol/codec.ts';
 import { ErrorCode } from '../../src/protocol/errors.ts';
@@ -9,6 +13,8 @@ import { listOffsetsRequest } from '../../src/protocol/schema/02_list_offsets.ts
 import { offsetCommitRequest } from '../../src/protocol/schema/08_offset_commit.ts';
 import { syncGroupRequest } from '../../src/protocol/schema/14_sync_group.ts';
 import { describeGroupsRequest, describeGroupsResponse } from '../../src/protocol/schema/15_describe_groups.ts';
+import { listGroupsRequest } from '../../src/protocol/schema/16_list_groups.ts';
+import { deleteRecordsRequest } from '../../src/protocol/schema/21_delete_records.ts';
 import { describeConfigsRequest } from '../../src/protocol/schema/32_describe_configs.ts';
 import { electLeadersRequest } from '../../src/protocol/schema/43_elect_leaders.ts';
 import { describeProducersRequest } from '../../src/protocol/schema/61_describe_producers.ts';
@@ -16,6 +22,7 @@ import { ALLOW_ALL, type Authorizer } from '../../src/security/authorizer/author
 import { SteppedRequests } from '../../src/shard/stepped_requests.ts';
 import {
   answerNext,
+  CONTROLLER_LISTENER,
   frameOf,
   HERE,
   produceFrame,
@@ -37,8 +44,8 @@ function times<Value>(count: number, make: (index: number) => Value): Value[] {
 }
 
 /** Returns the number of responses. */
-function send(shard: SmallShard, frame: Uint8Array): number {
-  const client = shard.connect();
+function send(shard: SmallShard, frame: Uint8Array, listener = 0): number {
+  const client = shard.connect(listener);
   client.deliver(frame);
   do shard.settle();
   while (shard.requests.hasWork);
@@ -145,11 +152,25 @@ test('a connection that closes while it waits for memory is forgotten', (t) => {
   const shard = new SmallShard();
   shard.heapOfLarge.freeBytes = -1;
   send(shard, describeConfigs(200));
-  shard.connections.byId(1)!.closed('ECONNRESET');
-  const run = t.mock.method(shard.connections, 'run');
+  const connection = shard.connections.byId(1)!;
+  connection.closed('ECONNRESET');
+  const looks = t.mock.getter(connection.frames, 'size');
   shard.heapOfLarge.freeBytes = 0;
   shard.turn();
-  equal(run.mock.callCount(), 0);
+  equal(looks.mock.callCount(), 0);
+});
+
+test('a request that has waited for memory begins before a new one', () => {
+  const shard = new SmallShard();
+  shard.heapOfLarge.freeBytes = -1;
+  const body = { topicPartitions: [{ topic: 't'.repeat(2000), partitions: [] }] };
+  send(shard, frameOf(electLeadersRequest, 2, 1, body, 'first'));
+  shard.heapOfLarge.freeBytes = 0;
+  send(shard, frameOf(electLeadersRequest, 2, 1, body, 'second'));
+  deepEqual(
+    shard.calls.map(({ client }) => client!.clientId),
+    ['first'],
+  );
 });
 
 test('a SyncGroup that is decoded only for the authorizer keeps out nobody while it waits', () => {
@@ -199,6 +220,90 @@ test('Produce leaves the last requests of the pool to other APIs', (t) => {
   other.deliver(describeConfigs(1));
   times(3, () => shard.turn());
   deepEqual([shard.appendsHere.length, splitResponses(other.takeSent()).length], [0, 1]);
+});
+
+test('a shard rests while its pool is empty, and goes on afterwards', (t) => {
+  const shard = new SmallShard();
+  const inUse = t.mock.getter(shard.pool, 'inUse', () => 60_000);
+  send(shard, produceFrame(1, [HERE], -1));
+  equal(shard.connections.hasWork, false);
+  inUse.mock.restore();
+  shard.settle();
+  equal(shard.appendsHere.length, 1);
+});
+
+test('appends count until their outcome, even after their client has left', () => {
+  const shard = new SmallShard();
+  shard.requests.memory.ofAppends.freeBytes = 0;
+  send(shard, produceFrame(1, [HERE], -1));
+  shard.connections.byId(1)!.closed('ECONNRESET');
+  send(shard, produceFrame(1, [HERE], -1));
+  equal(shard.appendsHere.length, 1);
+  answerNext(shard.appendsHere, ErrorCode.NONE, 0);
+  shard.settle();
+  answerNext(shard.appendsHere, ErrorCode.NONE, 1);
+  equal(shard.requests.memory.ofAppends.freeBytes, 0);
+});
+
+test('a request that has waited long ends its connection, but only if the arena is nearly full', (t) => {
+  const shard = new SmallShard();
+  shard.heapOfLarge.freeBytes = -1;
+  send(shard, describeConfigs(200));
+  shard.nowMs += 6000;
+  send(shard, describeConfigs(200));
+  equal(shard.rejections.length, 0);
+  t.mock.getter(shard.arena, 'usedBytes', () => shard.arena.budgetBytes * 0.8);
+  shard.nowMs += 1000;
+  shard.turn();
+  equal(shard.rejections.length, 1);
+});
+
+test('listeners for controllers have shares of their own', () => {
+  const shard = new SmallShard();
+  shard.heapOfLarge.freeBytes = -1;
+  shard.requests.memory.shareOf(ApiKey.ElectLeaders, Infinity, true).freeBytes = 0;
+  const frame = frameOf(electLeadersRequest, 2, 1, { topicPartitions: [{ topic: 't'.repeat(2000), partitions: [] }] });
+  times(2, () => send(shard, frame, CONTROLLER_LISTENER));
+  deepEqual([shard.calls.length, shard.heapOfLarge.freeBytes], [1, -1]);
+  ok(shard.requests.memory.shareOf(ApiKey.AlterPartition, Infinity, true).freeBytes > 0);
+});
+
+test('an administrator waits for the memory of responses on a listener for controllers too', () => {
+  const shard = new SmallShard({ responseBytes: MIB });
+  shard.buffers.take(2 * MIB);
+  equal(send(shard, describeConfigs(1), CONTROLLER_LISTENER), 0);
+});
+
+test('only a few requests for a list of everything are under way', (t) => {
+  const shard = new SmallShard();
+  const { mock } = t.mock.method(shard.requests as ApiHost, 'ask', () => {});
+  times(11, () => send(shard, frameOf(listGroupsRequest, 0, 1, {})));
+  equal(mock.callCount(), 8 * shard.requests.shards);
+  shard.connections.byId(1)!.closed('ECONNRESET');
+  for (const call of mock.calls.slice(0, 2 * shard.requests.shards)) call.arguments[3]!(null);
+  shard.settle();
+  equal(mock.callCount(), 10 * shard.requests.shards);
+});
+
+test('a request cannot leave a waiting call for each of very many elements', () => {
+  const calls: ReceivedCall[] = [];
+  const shard = new SmallShard({ execute: (call) => calls.push(call) });
+  const frame = frameOf(describeGroupsRequest, 0, 1, { groups: times(10_000, String) });
+  times(7, () => send(shard, frame));
+  equal(calls.length, 69_632);
+  calls.pop()!.fail();
+  send(shard, frame);
+  equal(calls.length, 69_632);
+});
+
+test('DeleteRecords waits for two minutes at most', (t) => {
+  const shard = new SmallShard();
+  const { mock } = t.mock.method(shard.requests as ApiHost, 'ask', () => {});
+  const topics = [{ name: TOPIC, partitions: [{ partitionIndex: HERE, offset: 1n }] }];
+  send(shard, frameOf(deleteRecordsRequest, 1, 1, { topics, timeoutMs: 2 ** 31 - 1 }));
+  const writer = new ByteWriter(() => new Uint8Array());
+  mock.calls[0]!.arguments[2]!(writer);
+  equal(codecOf(ownerRequest).decode(new ByteReader(() => '').resetTo(writer.written()), 0)!.timeoutMs, 120_000);
 });
 
 test('members that wait for a rebalance leave requests to producers', (t) => {

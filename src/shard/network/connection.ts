@@ -63,6 +63,8 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
   lastActivityMs: number;
   /** End of the current throttle time. */
   throttledUntilMs = 0;
+  /** Since when the next request waits for those of other connections to end. Infinity if it does not. */
+  lacksRoomSinceMs = Infinity;
   /** True once a Produce request has had its turn under the quotas. */
   hasProduced = false;
   /** True while the connection is in the shard's list of those with requests to begin. */

@@ -429,6 +429,10 @@ export class Connections {
     if (connection.frames.size > 0) this.run(connection);
   }
 
+  get #isCrowded(): boolean {
+    return this.arena.usedBytes > (this.arena.budgetBytes / 4) * 3;
+  }
+
   #closeStalled(nowMs: number): void {
     const stalled: Connection[] = [];
     for (const connection of this.#open.values()) {
@@ -441,6 +445,10 @@ export class Connections {
         if (connection.stalledMs(nowMs) >= STALL_MS_MIN) stalled.push(connection);
       } else if (connection.isPausedFor(PAUSED_FOR_THROTTLE)) {
         this.#checkLongThrottle(connection, nowMs);
+      } else if (nowMs - connection.lacksRoomSinceMs > CROWDED_WAIT_MS_MAX && this.#isCrowded) {
+        // With a full arena no follower is heard, and the requests in front may wait for just that.
+        this.drop(connection, 'its requests waited for those of others while memory for requests was short');
+        connection.releaseFrames();
       } else if (this.#idleMsMax >= 0 && idleMs >= this.#idleMsMax && connection.begun === 0) {
         // Not logged, because idle connections are normal and clients reconnect.
         this.finish(connection);
@@ -456,7 +464,7 @@ export class Connections {
   #checkLongThrottle(connection: Connection, nowMs: number): void {
     if (connection.throttledUntilMs <= nowMs) return this.#endThrottle(connection);
     const isInTheWay = connection.frames.size > 0 && connection.throttledUntilMs - nowMs > CROWDED_THROTTLE_MS_MAX;
-    if (isInTheWay && this.arena.usedBytes > (this.arena.budgetBytes / 4) * 3) {
+    if (isInTheWay && this.#isCrowded) {
       this.drop(connection, 'its requests waited for a quota while memory for requests was short');
       // At once, so that no more connections are closed than necessary.
       return connection.releaseFrames();
@@ -495,6 +503,7 @@ const IDLE_SCAN_MS = 1000;
 const LONG_THROTTLE_MS = 60_000;
 /** A nearly full disk throttles no longer than this, so it never costs a connection. */
 const CROWDED_THROTTLE_MS_MAX = 5000;
+const CROWDED_WAIT_MS_MAX = 5000;
 const LINES_A_SECOND = 100;
 /**
  * A slow reader has at least this long to make progress. The kernel reports progress only after about a third of its
