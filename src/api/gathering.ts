@@ -20,6 +20,7 @@ export class Gathering {
    */
   #missing = 1;
   #isTooLarge = false;
+  #hasSeveralParts = false;
 
   constructor(request: Request, host: ApiHost, write: () => void) {
     this.#request = request;
@@ -33,6 +34,7 @@ export class Gathering {
    * element comes later, and `end()` when it is there.
    */
   beginEach<Element>(elements: readonly Element[], visit: (element: Element) => void): void {
+    this.#hasSeveralParts = elements.length > 1;
     this.#host.inSteps(this.#request, this.#steps(elements, visit));
   }
 
@@ -54,7 +56,7 @@ export class Gathering {
    * further part begins then, and the request is refused.
    */
   hasSpaceFor(bytes: number): boolean {
-    this.#isTooLarge ||= !this.#host.holdResponse(this.#request, DECODED_FACTOR * bytes);
+    this.#isTooLarge ||= !this.#host.holdResponse(this.#request, DECODED_FACTOR * bytes, this.#hasSeveralParts);
     return !this.#isTooLarge;
   }
 

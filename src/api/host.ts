@@ -95,8 +95,10 @@ export interface ApiHost extends HostView {
   /**
    * Counts memory of an unfinished response whose size the request does not bound, because it may repeat a name or ask
    * for everything. Returns false if there is no space. The handler must then close the connection.
+   *
+   * @param mayWait whether the memory can be held while other parts wait, so that thousands of requests can hold as much
    */
-  holdResponse(request: Request, bytes: number): boolean;
+  holdResponse(request: Request, bytes: number, mayWait?: boolean): boolean;
   /** The same for the request that was just decoded, if the requests of its API usually wait as bytes. */
   holdDecoded(request: Request): boolean;
   /**

@@ -70,7 +70,11 @@ export class RequestMemory {
   }
 
   /** Counts more memory for the response of a request. Returns false if the response must be given up. */
-  holdResponse(request: Request, bytes: number): boolean {
+  holdResponse(request: Request, bytes: number, mayWait = false): boolean {
+    // Beyond a few KiB, a response that may wait has used up what is free.
+    if (mayWait && request.heldResponseBytes + bytes > FREE_WAITING_BYTES) {
+      request.heldResponseBytes = Math.max(request.heldResponseBytes, FREE_RESPONSE_BYTES);
+    }
     const before = Math.max(0, request.heldResponseBytes - FREE_RESPONSE_BYTES);
     request.heldResponseBytes += bytes;
     if (request.heldResponseBytes <= FREE_RESPONSE_BYTES) return true;
@@ -121,5 +125,6 @@ const CONTROLLER_REQUESTS_BYTES_MAX = 64 * 1024 * 1024;
 const PRODUCE_BYTES_MAX = 128 * 1024 * 1024;
 const FREE_PRODUCE_BYTES = 4096;
 const RESPONSE_BYTES_MAX = 256 * 1024 * 1024;
-/** A response up to this size is never given up because of others. */
+/** A response up to this size is never given up because of others, unless it may wait. */
 const FREE_RESPONSE_BYTES = 1024 * 1024;
+const FREE_WAITING_BYTES = 16 * 1024;

@@ -205,8 +205,8 @@ export class Requests implements ApiHost, AppendSink {
     this.#stepped.begin(request, steps);
   }
 
-  holdResponse(request: Request, bytes: number): boolean {
-    return this.memory.holdResponse(request, bytes);
+  holdResponse(request: Request, bytes: number, mayWait = false): boolean {
+    return this.memory.holdResponse(request, bytes, mayWait);
   }
 
   holdDecoded(request: Request): boolean {

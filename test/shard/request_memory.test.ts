@@ -103,6 +103,18 @@ test('long responses share one limit, which short ones do not feel', () => {
   equal(send(shard, describeConfigs(1_000)), 1);
 });
 
+test('a short response counts too if its first part may have to wait for another', () => {
+  const group = { errorCode: 0, groupId: 'g', groupState: '', protocolType: '', members: [] };
+  const groups = [{ ...group, protocolData: 'p'.repeat(30_000) }];
+  const shard = new SmallShard({
+    execute: (call) => call.answer((writer) => codecOf(describeGroupsResponse).encode(writer, 0, { groups })),
+  });
+  shard.requests.holdResponse({ heldResponseBytes: 0 } as Request, 257 * MIB - 300_000);
+  const describe = (count: number): number =>
+    send(shard, frameOf(describeGroupsRequest, 0, 1, { groups: times(count, String) }));
+  deepEqual([2, 3, 2, 1].map(describe), [1, 0, 1, 1]);
+});
+
 test('while decoded requests fill their share of the heap, large requests wait and small ones pass', () => {
   const shard = new SmallShard();
   shard.heapOfLarge.freeBytes = 70_000;
