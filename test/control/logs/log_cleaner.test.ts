@@ -359,7 +359,10 @@ test('many small logs share the checkpoints that must be written before their co
 test('a negative rate does not slow the cleaner down', () => {
   const node = new CompactingNode();
   const configs = [{ name: 'log.cleaner.io.max.bytes.per.second', configOperation: 0, value: '-1' }];
-  const response = node.small.ask(alteration, { resources: [{ resourceType: 4, resourceName: '', configs }] });
+  const response = node.small.ask(alteration, {
+    resources: [{ resourceType: 4, resourceName: '', configs }],
+    validateOnly: false,
+  });
   assert.equal(response.responses[0]!.errorCode, 0);
   node.create();
   node.write(100);
