@@ -75,8 +75,7 @@ export class MetadataReader {
   }
 
   /**
-   * Continues at another position in the log. The record there must be the next one, because the snapshot in `start`
-   * ends at `nextOffset`.
+   * Continues at another position in the log. The record there must have `nextOffset`.
    */
   moveTo(start: MetadataStart): void {
     this.close();
@@ -132,7 +131,10 @@ export class MetadataReader {
   #open(): BatchFile | DiskError {
     const { directory, segmentBaseOffset, segmentPosition } = this.#start;
     const path = segmentPath(directory, segmentBaseOffset, '.log');
-    return BatchFile.open(this.#disk, this.#kernels, path, segmentPosition, this.nextOffset);
+    for (let attempts = 1; ; attempts++) {
+      const file = BatchFile.open(this.#disk, this.#kernels, path, segmentPosition, this.nextOffset);
+      if (file instanceof BatchFile || !file.isOfDescriptors || attempts === OPEN_ATTEMPTS_MAX) return file;
+    }
   }
 
   /** Opens the next segment, whose base offset is `nextOffset`. */
@@ -140,6 +142,11 @@ export class MetadataReader {
     const path = segmentPath(this.#start.directory, this.nextOffset, '.log');
     // The current segment is empty if the next one would have the same name. Then it is the last one.
     const next = path === file.path ? null : BatchFile.open(this.#disk, this.#kernels, path, 0, this.nextOffset);
+    if (next instanceof DiskError && next.isOfDescriptors) {
+      // Closing the finished segment frees a descriptor for the next read.
+      this.moveTo({ ...this.#start, segmentBaseOffset: this.nextOffset, segmentPosition: 0 });
+      return null;
+    }
     if (!(next instanceof BatchFile)) {
       const why = next === null ? '' : ` (${next.toString()})`;
       return `${file.path} ends before the committed offset ${endOffset}${why}`;
@@ -150,3 +157,6 @@ export class MetadataReader {
     return null;
   }
 }
+
+/** Other threads take the last descriptor for a moment. The reader cannot wait for a later turn, and a failure ends the node. */
+const OPEN_ATTEMPTS_MAX = 1000;

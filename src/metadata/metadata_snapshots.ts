@@ -111,7 +111,7 @@ export class MetadataSnapshots {
     if (this.#isCleaning) return;
     const { failed, fetchedFrom, log } = this.#options;
     const kept = this.#kept();
-    if (typeof kept === 'string') return failed(kept);
+    if (kept instanceof DiskError) return kept.isTransient ? undefined : failed(kept.toString());
     const [oldest, next] = kept;
     if (next === undefined || kept.length <= KEPT_MIN || next.id.endOffset > this.#unreadFrom()) return;
     const isOldEnough = next.id.endOffset <= fetchedFrom() && this.#isOld(oldest!);
@@ -170,12 +170,12 @@ export class MetadataSnapshots {
     else warn('cannot write a snapshot of the metadata; trying again in a minute', why);
   }
 
-  /** Returns the existing snapshots, oldest first, or an error message. */
-  #kept(): KeptSnapshot[] | string {
+  /** Returns the existing snapshots, oldest first. */
+  #kept(): KeptSnapshot[] | DiskError {
     const { disk, log } = this.#options;
     const { directory } = log.start;
     const ids = listSnapshots(disk, directory);
-    if (ids instanceof DiskError) return ids.toString();
+    if (ids instanceof DiskError) return ids;
     return ids.map((id) => ({ id, bytes: sizeOf(disk, snapshotPath(directory, id)) }));
   }
 

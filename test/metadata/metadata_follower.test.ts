@@ -247,3 +247,18 @@ test('an image is not current from the moment when control begins to write the c
     assert.equal(follower.isCurrent, true);
   }
 });
+
+test('a follower reaches the next segment although descriptors are short for a moment', () => {
+  const machine = new LogMachine(4);
+  const log = lead(machine, 1, { config });
+  const { publishedOffset, follower, image } = following(machine);
+  publishedOffset.announce(log.start, log.endOffset);
+  for (let number = 0; segments(machine).length < 4; number++) {
+    appendTopics(log, 1, number, number + 1);
+    publishedOffset.advance(log.endOffset);
+    machine.storage.faults.arm({ operations: ['open'], times: 3, effect: { kind: 'error', code: 'EMFILE' } });
+    assert.equal(follower.catchUp(new NotedChanges()), null);
+    machine.storage.faults.disarm();
+    assert.equal(image.topicCount, number + 1);
+  }
+});

@@ -308,3 +308,13 @@ test('the metadata of Apache Kafka gives the same image from a snapshot and from
   assert.ok(taken[0]!.length > 100);
   assert.deepEqual(taken[0], taken[1]);
 });
+
+test('a lack of descriptors only puts the retention off', () => {
+  const machine = new LogMachine(1);
+  const control = new Harness(machine, lead(machine));
+  for (const code of ['EMFILE', 'EIO'] as const) {
+    machine.storage.faults.arm({ operations: ['list'], effect: { kind: 'error', code } });
+    control.snapshots.clean();
+    assert.equal(control.said.length, code === 'EIO' ? 1 : 0);
+  }
+});
