@@ -201,9 +201,9 @@ export class ConnectionGate {
     const { network, listeners } = this.#config;
     caps.total = kind === 'common' ? network.connectionsMax : Infinity;
     caps.listener = Math.min(listeners[listener]!.connectionsMax, kind === 'apart' ? network.connectionsMax : Infinity);
-    const ofAddress = this.#addressCaps.of(address) ?? network.connectionsPerAddressMax;
-    // A limit of 0 bans the address from all listeners.
-    caps.address = kind === 'exempt' && ofAddress > 0 ? Infinity : ofAddress;
+    const override = this.#addressCaps.of(address);
+    // An override of 0 bans the address from all listeners.
+    caps.address = kind === 'exempt' && override !== 0 ? Infinity : (override ?? network.connectionsPerAddressMax);
     return caps;
   }
 

@@ -126,11 +126,9 @@ test('the listener between brokers obeys its own limits', () => {
   }
 });
 
-test('no listener accepts an address whose limit is 0', () => {
+test('only an override bans an address from the listener between brokers', () => {
+  const listeners = ['CLIENTS', 'PLAINTEXT', 'CONTROLLER'];
   const overrides = 'max.connections.per.ip.overrides';
-  const bans = [
-    `${overrides}=${new FakeSocket().remoteAddress}:0`,
-    `max.connections.per.ip=0\n${overrides}=127.0.0.9:5`,
-  ];
-  for (const ban of bans) assert.deepEqual(admitted(['CLIENTS', 'PLAINTEXT', 'CONTROLLER'], ban), [0, 0, 0]);
+  assert.deepEqual(admitted(listeners, `${overrides}=${new FakeSocket().remoteAddress}:0`), [0, 0, 0]);
+  assert.deepEqual(admitted(listeners, `max.connections.per.ip=0\n${overrides}=127.0.0.9:5`), [0, 5, 0]);
 });
