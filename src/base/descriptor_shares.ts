@@ -23,6 +23,14 @@ export function descriptorsForConnections(descriptorsMax: number): number {
   return descriptorsMax - Math.min(descriptorsMax / 8, KEPT_FOR_SEGMENTS_MAX);
 }
 
+/**
+ * Returns how many descriptors may be in use before partitions can open no more files. Their clients retry, whereas the node
+ * cannot do without its metadata, or without the code that it loads late.
+ */
+export function descriptorsForPartitions(descriptorsMax: number): number {
+  return descriptorsMax - Math.min(descriptorsMax / 32, KEPT_MIN);
+}
+
 /** Returns how many connections the HTTP side may have. They can come on top of the others, and so out of the logs' rest. */
 export function descriptorsForHttp(descriptorsMax: number): number {
   return Math.max(2, Math.floor(descriptorsMax / 32));

@@ -74,9 +74,7 @@ export class MetadataReader {
     };
   }
 
-  /**
-   * Continues at another position in the log. The record there must have `nextOffset`.
-   */
+  /** Continues at another position in the log. The record there must have `nextOffset`. */
   moveTo(start: MetadataStart): void {
     this.close();
     this.#start = start;

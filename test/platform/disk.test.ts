@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
@@ -270,3 +271,24 @@ test('calls of the metadata log do not wait when log directories have used up th
   data.close();
   metadata.close();
 });
+
+test(
+  'partitions leave the last descriptors to the node',
+  { skip: process.platform !== 'linux' && 'needs /proc' },
+  (t) => {
+    const { directory } = temporaryDisk(t);
+    for (const name of ['orders-0', 'metadata']) fs.mkdirSync(path.join(directory, name));
+    const program = `
+    import { createDisk } from '${import.meta.resolve('../../src/platform/disk/disk.ts')}';
+    import { allocatePoolBudget } from '${import.meta.resolve('../../src/platform/disk/pool_budget.ts')}';
+    const disk = createDisk({ poolBudget: allocatePoolBudget(8, 1), logDirs: ['.'], metadataLogDirectory: 'metadata' });
+    const first = disk.open('orders-0/a', 'write');
+    while (disk.open('orders-0/a', 'read').code === undefined);
+    const create = (name) => disk.open(name, 'create').code ?? 'created';
+    const outcomes = ['orders-0/b', 'metadata/b', 'checkpoint'].map(create);
+    first.close();
+    console.log(...outcomes, create('orders-0/b'));`;
+    const command = ['-c', 'ulimit -n 256 && exec "$@"', 'sh', process.execPath, '-e', program];
+    assert.equal(execFileSync('sh', command, { cwd: directory, encoding: 'utf8' }), 'EMFILE created created created\n');
+  },
+);

@@ -21,9 +21,11 @@ import type { Dirent } from 'node:fs';
 import { release } from 'node:os';
 import { dirname, join, resolve, sep } from 'node:path';
 
+import { descriptorsForPartitions } from '../../base/descriptor_shares.ts';
 import { volumeSpaceOf } from '../../base/volume_space.ts';
-import type { DirectoryEntry, Disk, DiskError, DiskSpace, OpenMode } from '../../port/disk.ts';
+import { DiskError, type DirectoryEntry, type Disk, type DiskSpace, type OpenMode } from '../../port/disk.ts';
 import type { ForeignFunctions } from '../foreign_functions.ts';
+import { descriptorLimit, lowestFreeDescriptor } from '../network/descriptors.ts';
 import { countNothing } from '../system_calls.ts';
 import type { CountSystemCall } from '../system_calls.ts';
 import { diskErrorOf } from './disk_error.ts';
@@ -63,6 +65,10 @@ class SystemDisk implements Disk {
   readonly #metadataLogDirectory: string | null;
   readonly #count: CountSystemCall;
   readonly #foreign: ForeignFunctions | null;
+  /** The system gives out the lowest free descriptor. So this one or a higher one means that only the reserve is left. */
+  readonly #firstReserved = descriptorsForPartitions(descriptorLimit());
+  /** True once this thread has got a descriptor of the reserve. Until then, it spares the system calls to check for that. */
+  #hasMetReserve = false;
 
   constructor(options: DiskOptions) {
     this.#budget = new PoolBudget(options.poolBudget);
@@ -74,8 +80,12 @@ class SystemDisk implements Disk {
 
   open(path: string, mode: OpenMode): OpenFile | DiskError {
     this.#count('open');
+    if (this.#hasMetReserve && this.#isOfPartition(path) && lowestFreeDescriptor() >= this.#firstReserved) {
+      return new DiskError('EMFILE', 'open', path);
+    }
     try {
       const descriptor = openSync(path, flags[mode]);
+      this.#hasMetReserve ||= descriptor >= this.#firstReserved;
       return new OpenFile(path, descriptor, this.#directoryOf, this.#budget, this.#count, this.#foreign);
     } catch (error) {
       return diskErrorOf(error, 'open', path);
@@ -255,6 +265,10 @@ class SystemDisk implements Disk {
     } catch (error) {
       return diskErrorOf(error, operation, path);
     }
+  }
+
+  #isOfPartition(path: string): boolean {
+    return this.#logDirs[this.#directoryOf(path)] === resolve(path, '../..');
   }
 
   readonly #directoryOf = (path: string): number => {
