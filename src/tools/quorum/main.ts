@@ -1,5 +1,6 @@
 import type { Commands } from '../common/entry.ts';
 import { createFormatMachine } from '../format/format_machine.ts';
+import { askVoters } from './other_voters.ts';
 import { addStatusVerb } from './quorum_arguments.ts';
 import { reportQuorum } from './quorum_status.ts';
 import { addRepairVerbs } from './repair_arguments.ts';
@@ -10,7 +11,7 @@ export const commands: Commands = {
   quorum(command, { output, surroundings, end }) {
     addStatusVerb(command, async (asked) => end(await reportQuorum(asked, output)));
     addRepairVerbs(command, async (asked) =>
-      end(await repairCommand(asked, surroundings(), output, createFormatMachine, reportQuorum)),
+      end(await repairCommand(asked, surroundings(), output, createFormatMachine, askVoters)),
     );
   },
 };

@@ -6,10 +6,6 @@ import {
   type ParsedClientOptions,
 } from '../common/client_arguments.ts';
 import { exitWithTwo } from '../common/commander_errors.ts';
-import type { Output } from '../common/output.ts';
-
-/** Executes `millrace quorum status` and returns the exit code. */
-export type QuorumReporter = (request: ClientOptions, output: Output) => Promise<number>;
 
 const HELP = `
 The command asks the leader of the metadata quorum, which it finds through any broker or controller of Millrace or Apache

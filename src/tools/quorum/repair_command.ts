@@ -1,5 +1,4 @@
-import { addressText } from '../../config/address.ts';
-import { visibleJson } from '../../base/visible_text.ts';
+import { visibleJson, visibleText } from '../../base/visible_text.ts';
 import type { NodeConfig } from '../../config/node_config.ts';
 import { recoverQuorum, refuseRecovery, refuseRejoining, rejoinQuorum } from './repair/recovery.ts';
 import { readSurvivor, readWithoutLogs, type Survivor } from './repair/survivor.ts';
@@ -10,7 +9,7 @@ import type { Output } from '../common/output.ts';
 import { complainOf } from '../common/complaints.ts';
 import { askForYes } from '../common/confirmation.ts';
 import type { FormatMachine } from '../format/format_command.ts';
-import type { QuorumReporter } from './quorum_arguments.ts';
+import type { AskVoters } from './other_voters.ts';
 import type { RepairRequest } from './repair_arguments.ts';
 import { nextSteps, planOf, planText } from './repair_text.ts';
 import { loadConfig, type Surroundings } from '../common/start_options.ts';
@@ -21,7 +20,7 @@ export async function repairCommand(
   surroundings: Surroundings,
   output: Output,
   machine: () => FormatMachine,
-  reportQuorum: QuorumReporter,
+  askVoters: AskVoters,
 ): Promise<number> {
   const resolved = loadConfig(asked.start, surroundings);
   // Without its start file, the configs of the node are incomplete, and warnings about them would mislead.
@@ -36,7 +35,7 @@ export async function repairCommand(
   }
   const held = await holder.hold([path]);
   if (typeof held === 'string') return refused(held, output);
-  const exitCode = await repair(asked, resolved.node, ports, output, reportQuorum);
+  const exitCode = await repair(asked, resolved.node, ports, output, askVoters);
   held.release();
   return exitCode;
 }
@@ -46,7 +45,7 @@ async function repair(
   config: NodeConfig,
   ports: StoragePorts,
   output: Output,
-  reportQuorum: QuorumReporter,
+  askVoters: AskVoters,
 ): Promise<number> {
   const { metadataDirectory, partitionsMax } = config.storage;
   const interrupted = completeReplacement(ports.disk, metadataDirectory);
@@ -70,7 +69,7 @@ async function repair(
   if (isText) output.say(planText(plan));
   if (asked.isDryRun) return end(0);
   const refusal = isRecovery
-    ? (refuseRecovery(config, own, source) ?? (await findLeader(config, own, source, reportQuorum)))
+    ? (refuseRecovery(config, own, source) ?? (await findLeader(config, own, source, askVoters)))
     : refuseRejoining(ports, config, own);
   if (refusal !== null) return end(refused(refusal, output));
   if (!asked.isConfirmed) {
@@ -87,12 +86,12 @@ async function repair(
   return end(0, outcome.keptPath, steps);
 }
 
-/** Returns an error message if the other voters have a leader. The recovered node would depose it, and end their nodes. */
+/** Returns an error message if the other voters may have a leader. The recovered node would depose it, and end their nodes. */
 async function findLeader(
   { quorum }: NodeConfig,
   { nodeId, clusterId }: Survivor,
   { metadata, image }: Survivor,
-  reportQuorum: QuorumReporter,
+  askVoters: AskVoters,
 ): Promise<string | null> {
   const named = metadata.quorum.voters.map(({ id, endpoints }) => ({ id, address: endpoints[0] }));
   const registered = [...image.cluster.controllers.values()].map(({ id, endpoints }) => ({
@@ -102,12 +101,12 @@ async function findLeader(
   // Without a start file, only their registrations tell where the voters of the configuration are.
   const configured = quorum.hasStaticVoters ? quorum.voters : registered;
   const others = (metadata.quorum.kraftVersion > 0 ? named : configured).filter(({ id }) => id !== nodeId);
-  const servers = others.flatMap(({ address }) => (address === undefined ? [] : [addressText(address)])).join();
-  if (servers === '') return null;
-  let json = '';
-  const quiet = { say: (text: string) => void (json += text), complain: () => {} };
-  await reportQuorum({ servers, commandConfig: null, output: 'json' }, quiet);
-  const status = JSON.parse(json || '{}') as { readonly clusterId?: string | null; readonly leaderId?: number | null };
+  const servers = others.flatMap(({ address }) => address ?? []);
+  if (servers.length === 0) return null;
+  const status = await askVoters(servers);
+  if (status.uncertain !== undefined) {
+    return `the voter at ${visibleText(status.uncertain)} runs, and this command cannot ask it whether the cluster has a leader; stop all nodes first`;
+  }
   if (status.clusterId !== clusterId || typeof status.leaderId !== 'number') return null;
   return `node ${status.leaderId} runs and leads this cluster; if it has the wrong metadata, stop all nodes first`;
 }

@@ -23,7 +23,6 @@ import { registerBrokerRecord } from '../../../src/protocol/schema/metadata/regi
 import { registerControllerRecord } from '../../../src/protocol/schema/metadata/register_controller_record.ts';
 import { bootstrapRecords } from '../../../src/log-dirs/format_facts.ts';
 import { writeMetaProperties } from '../../../src/log-dirs/meta_properties.ts';
-import type { QuorumReporter } from '../../../src/tools/quorum/quorum_arguments.ts';
 import { addRepairVerbs } from '../../../src/tools/quorum/repair_arguments.ts';
 import { repairCommand } from '../../../src/tools/quorum/repair_command.ts';
 import { only, run as runCommand } from '../../cli/run_command.ts';
@@ -48,9 +47,8 @@ function stoppedNode({ nodeId = 1, configured = three, records = [] as readonly 
   return path;
 }
 
-/** @param status what the other voters say, as `millrace quorum status` prints it */
+/** @param status what the other voters say */
 async function run(args: readonly string[], status = {}): Promise<{ code: number; said: string; complained: string }> {
-  const reportQuorum: QuorumReporter = (_, { say }) => (say(JSON.stringify(status)), Promise.resolve(0));
   const surroundings = {
     environment: { MILLRACE_CLUSTER_SECRET: 'secret' },
     machine: { hostName: 'host-1', cores: 2, memoryBytes: 2 ** 33 },
@@ -58,7 +56,7 @@ async function run(args: readonly string[], status = {}): Promise<{ code: number
   const entry = only({
     quorum: (command, { output, end }) =>
       addRepairVerbs(command, async (asked) =>
-        end(await repairCommand(asked, surroundings, output, createFormatMachine, reportQuorum)),
+        end(await repairCommand(asked, surroundings, output, createFormatMachine, () => Promise.resolve(status))),
       ),
   });
   const { request, ...texts } = await runCommand(['quorum', ...args], {}, entry);
@@ -88,6 +86,7 @@ test('the repair commands refuse a quorum that has a leader, a lone node, and a 
   const missing = join(parent, 'mistyped');
   const refusals = [
     [await run(['recover', '-d', path, '--yes'], { clusterId: 'cluster', leaderId: 2 }), /node 2 runs and leads/],
+    [await run(['recover', '-d', path, '--yes'], { uncertain: 'host-2:9093' }), /host-2:9093 runs.*stop all nodes/],
     [await run(['rejoin', '-d', path, '--yes']), /names no other controller/],
     [await run(['recover', '-d', missing, '--yes']), /is not the log directory of a node/],
     [await run(['recover', '-d', path, '--from', missing, '--yes']), /has no meta.properties/],
