@@ -30,6 +30,8 @@ interface Comparison extends SurveyedPartition {
   best: number;
   /** The living replicas from which no answer is awaited any more. */
   heard: readonly number[];
+  /** The living replicas whose logs are offline. They are not in `heard`. */
+  offline: readonly number[];
   /** When the partition no longer waits for absent replicas. Infinity while that time has not begun to run. */
   waitEndMs: number;
 }
@@ -135,7 +137,14 @@ export class LogComparisons {
   bestReplicaOf(partition: PartitionOfTopic, awaited: readonly number[]): number | null {
     const known = this.#comparisons.get(keyOf(partition));
     const comparison = known?.leaderEpoch === partition.state.leaderEpoch ? known : undefined;
-    return awaited.every((id) => comparison?.heard.includes(id)) ? (comparison?.best ?? NO_LEADER) : null;
+    // An offline log may be repaired, unless the operator has given it up. The request does not say for which broker,
+    // so that is certain only if no other one leaves. One that is down may leave before this controller knows of it.
+    const { replicas } = partition.state;
+    const meant = replicas.filter((id) => this.#options.isLeaving(id) || !awaited.includes(id));
+    const isGivenUp = (id: number): boolean => meant.length === 1 && meant[0] === id;
+    const isSettled = (id: number): boolean =>
+      comparison !== undefined && (comparison.heard.includes(id) || (comparison.offline.includes(id) && isGivenUp(id)));
+    return awaited.every(isSettled) ? (comparison?.best ?? NO_LEADER) : null;
   }
 
   #haveBrokersChanged(): boolean {
@@ -186,6 +195,7 @@ export class LogComparisons {
       answers: new Map(),
       best: NO_LEADER,
       heard: [],
+      offline: [],
       waitEndMs: Infinity,
     };
     this.#comparisons.set(keyOf(asked), comparison);
@@ -217,13 +227,8 @@ export class LogComparisons {
     if (isBestGone || time === 'after-return') comparison.waitEndMs = Infinity;
     if (time === 'after-wait') comparison.waitEndMs = Math.min(comparison.waitEndMs, nowMs + electionWaitMs);
     comparison.best = leader;
-    // An offline log may be repaired, unless the operator has given it up. The request does not say for which
-    // broker, so that is certain only if no other one leaves.
-    const leaving = state.replicas.filter((id) => this.#options.isLeaving(id));
-    const givenUp = leaving.length === 1 ? leaving[0] : null;
-    comparison.heard = state.replicas.filter((id, at) =>
-      logs[at] === 'absent' ? changes.mayLead(state, id) && id === givenUp : logs[at] !== 'asked',
-    );
+    comparison.heard = state.replicas.filter((_, at) => logs[at] !== 'absent' && logs[at] !== 'asked');
+    comparison.offline = state.replicas.filter((id, at) => logs[at] === 'absent' && changes.mayLead(state, id));
     if (time === 'now' || (time === 'after-wait' && nowMs >= comparison.waitEndMs)) {
       elections.add(missing.length === 0 ? 'all-compared' : 'some-compared', partition, missing);
       return changes.plan(partition, { election: 'unclean', best: leader })?.record ?? null;

@@ -400,6 +400,7 @@ for (const elr of [0, 1]) {
       cluster.killInTurn(1, 2, 3);
       cluster.restart(1, { endOffset: 50 });
       cluster.restart(2, 'offline');
+      cluster.restart(3, { endOffset: 40 });
       const { logDirectories } = cluster.controller.reader.image.cluster.brokers.get(2)!;
       cluster.beat(2, { cordonedLogDirs: [...logDirectories] });
       const request = { electionType: 1, topicPartitions: null, timeoutMs: PATIENT_ELECTION_MS };
@@ -423,6 +424,21 @@ for (const elr of [0, 1]) {
         cluster.answer((response) => cluster.controller.requests.partitions.electLeaders(request, response));
         equal(cluster.leader, leader);
         cluster.controller.brokerLogs.of.set(2, {});
+      }
+    });
+
+    test('that election waits for an offline log if the other broker has only just been told to leave', () => {
+      const cluster = new Outage(elr);
+      cluster.killInTurn(1, 2, 3);
+      cluster.restart(1, { endOffset: 50 });
+      cluster.restart(2, 'offline');
+      cluster.controller.leaving.add(2);
+      cluster.wait(3);
+      const request = { electionType: 1, topicPartitions: null, timeoutMs: PATIENT_ELECTION_MS };
+      for (const isKnown of [false, true]) {
+        if (isKnown) cluster.controller.leaving.add(3);
+        cluster.answer((response) => cluster.controller.requests.partitions.electLeaders(request, response));
+        equal(cluster.leader, -1);
       }
     });
 
