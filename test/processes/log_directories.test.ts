@@ -209,8 +209,9 @@ test(
     const value = 'x'.repeat(200_000);
     // On a busy machine the broker measures its disks. That file takes space for a moment, and can make a record fail early.
     const fitting = Math.floor((8 * mebibyte) / value.length);
-    for (let count = 0; count < fitting; count++)
+    for (let count = 0; count < fitting; count++) {
       await written.produceWhenThereIsSpace(client, full, `${count} ${value}`);
+    }
     assert.equal(await written.produce(client, full, value), ErrorCode.kafkaStorageError);
     assert.equal(await written.produce(client, neighbour, 'small'), ErrorCode.kafkaStorageError);
     await broker.line(/a log directory is full/);
