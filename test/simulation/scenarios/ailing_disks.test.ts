@@ -35,6 +35,18 @@ for (const [operation, flushPolicy, warning] of [
   });
 }
 
+test('I17: a leader without a free descriptor outlasts its periodic work, and catches up afterwards', () => {
+  using scenario = new ClusterScenario({ lines: ['log.roll.ms=300'] });
+  const node = scenario.broker(scenario.partition().leader);
+  const effect = { kind: 'error', code: 'EMFILE' } as const;
+  node.disk.faults.arm({ operations: ['open', 'list', 'syncDirectory'], times: Infinity, effect });
+  scenario.world.runFor(62_000);
+  assert.equal(node.state, 'up');
+  assert.ok(said(node, 'appends were refused').length > 0);
+  node.disk.faults.disarm();
+  scenario.finish();
+});
+
 test('a stop that waits for a sync says so once', () => {
   using scenario = new ClusterScenario({ hasOwnController: true });
   const node = scenario.brokers[0]!;
