@@ -203,7 +203,7 @@ export class BatchFinder implements DiskOperation {
         if (filed === 0) return this.#scanFrom(0);
       }
     }
-    const index = segments.index(this.open!, '.index');
+    const index = segments.index(this.open!, '.index', this.isActive);
     // Without an index the whole segment is scanned, which is slow but correct.
     if (index instanceof DiskError) return this.#scanFrom(0);
     const entries = filed < 0 ? index.entries : filed;

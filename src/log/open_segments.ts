@@ -10,10 +10,12 @@ import { segmentPath } from './segment_names.ts';
 export interface OpenIndex {
   readonly file: File;
   /**
-   * Number of whole entries when the file was opened. For the active segment, the shared index tail has the current
+   * Number of whole entries when they were last counted. For the active segment, the shared index tail has the current
    * number.
    */
   readonly entries: number;
+  /** Whether the segment was active at that time, so that the file may have grown since. */
+  readonly wasActive: boolean;
 }
 
 /** A segment that this thread has open for reading. Slot, row epoch, base offset and generation identify the file. */
@@ -98,23 +100,26 @@ export class OpenSegments {
     this.#evict();
   }
 
-  /** Returns one of the index files. It is opened when it is needed for the first time. */
-  index(segment: OpenSegment, suffix: '.index' | '.timeindex'): OpenIndex | DiskError {
+  /**
+   * Returns one of the index files. It is opened when it is needed for the first time. Its entries are counted again once
+   * the segment is closed, because a lookup scans the log from the last entry that it knows.
+   */
+  index(segment: OpenSegment, suffix: '.index' | '.timeindex', isActive: boolean): OpenIndex | DiskError {
     const open = suffix === '.index' ? segment.offsetIndex : segment.timeIndex;
-    if (open !== null) return open;
+    if (open !== null && (isActive || !open.wasActive)) return open;
     const path = segmentPath(this.#directoryOf(segment.slot), segment.baseOffset, suffix);
-    const file = this.#disk.open(path, 'read');
+    const file = open?.file ?? this.#disk.open(path, 'read');
     if (file instanceof DiskError) return file;
     const size = file.size();
     if (size instanceof DiskError) {
-      file.close();
+      if (open === null) file.close();
       return size;
     }
     const entryBytes = suffix === '.index' ? offsetEntryBytes : timeEntryBytes;
-    const index = { file, entries: Math.floor(size / entryBytes) };
+    const index = { file, entries: Math.floor(size / entryBytes), wasActive: isActive };
     if (suffix === '.index') segment.offsetIndex = index;
     else segment.timeIndex = index;
-    if (!segment.isDoomed) this.#files++;
+    if (open === null && !segment.isDoomed) this.#files++;
     return index;
   }
 

@@ -220,7 +220,7 @@ export class TimestampLookup implements DiskOperation {
         if (filed === 0) return this.#known(phase, -1, -1);
       }
     }
-    const index = segments.index(finder.open!, '.timeindex');
+    const index = segments.index(finder.open!, '.timeindex', finder.isActive);
     if (index instanceof DiskError) {
       return phase === 'entry' ? this.#entryKnown(-1, -1) : this.#scanActive(finder.entry.baseOffset);
     }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { BatchFinder } from '../../src/log/batch_finder.ts';
 import { TimestampResult } from '../../src/log/read_position.ts';
 import { IndexTailReader, timeEntriesMax } from '../../src/shared-memory/index_tail.ts';
 import { realCodecs } from '../platform/real_codecs.ts';
@@ -63,4 +64,16 @@ test('a record is found while index entries cannot be written', () => {
   const indexed = 2 * timeEntriesMax;
   append(indexed + 20);
   assert.equal(find(indexed + 10), indexed + 10);
+});
+
+test('indexes that were opened while their segment was active are used to their end once it is closed', (t) => {
+  const { machine, log, append, find } = timedLog();
+  append(20);
+  machine.flush(log);
+  assert.equal(find(10), 10);
+  append(2000);
+  assert.equal(log.roll(), null);
+  const reads = t.mock.method(BatchFinder.prototype, 'advance').mock;
+  assert.equal(find(2000), 2000);
+  assert.ok(reads.callCount() <= 4, `${reads.callCount()} reads`);
 });
