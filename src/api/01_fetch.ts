@@ -412,6 +412,7 @@ export class FetchHandler implements ApiHandler {
     plan.lastStableOffset[at] = row.lastStableOffset;
     plan.logStartOffset[at] = row.logStartOffset;
     plan.rowEpoch[at] = row.rowEpoch;
+    plan.rowLeaderEpoch[at] = row.leaderEpoch;
   }
 
   /**

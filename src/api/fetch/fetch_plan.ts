@@ -77,6 +77,8 @@ export class FetchPlan {
   lastStableOffset = new Float64Array(4);
   logStartOffset = new Float64Array(4);
   rowEpoch = new Int32Array(4);
+  /** The leader epoch of the row. `leaderEpoch` is what the client has stated, if anything. */
+  rowLeaderEpoch = new Int32Array(4);
   /** Bytes that can be read from `positions`, as far as they matter for `minBytes`; 0 if there is nothing to read. */
   available = new Float64Array(4);
   positions: ReadPosition[] = [];
@@ -178,6 +180,7 @@ export class FetchPlan {
     this.lastStableOffset = grownFloats(this.lastStableOffset);
     this.logStartOffset = grownFloats(this.logStartOffset);
     this.rowEpoch = grown(this.rowEpoch);
+    this.rowLeaderEpoch = grown(this.rowLeaderEpoch);
     this.available = grownFloats(this.available);
     this.piece = grown(this.piece);
     const isIncluded = new Uint8Array(this.isIncluded.length * 2);

@@ -59,7 +59,7 @@ export class FetchReading {
   #read(request: Request, plan: FetchPlan, at: number, host: ApiHost): boolean {
     const slot = plan.slot[at]!;
     const row = this.#row;
-    if (!this.#isSameReplica(plan, at, host, row)) return true;
+    if (!this.#isAsEvaluated(plan, at, host, row)) return true;
     const position = plan.positions[at]!;
     const offset = plan.fetchOffset[at]!;
     const hint = host.readPosition(request, slot, offset);
@@ -236,8 +236,13 @@ export class FetchReading {
     return true;
   }
 
-  #isSameReplica(plan: FetchPlan, at: number, host: ApiHost, row: RowSnapshot): boolean {
-    return host.table.snapshot(plan.slot[at]!, row) && row.rowEpoch === plan.rowEpoch[at];
+  /**
+   * Whether the row still has the replica and the leader epoch that the evaluation has checked. Under a later leader, the log
+   * may have other records in front of the fetch offset. A follower that appended the rest would never notice that.
+   */
+  #isAsEvaluated(plan: FetchPlan, at: number, host: ApiHost, row: RowSnapshot): boolean {
+    if (!host.table.snapshot(plan.slot[at]!, row)) return false;
+    return row.rowEpoch === plan.rowEpoch[at] && row.leaderEpoch === plan.rowLeaderEpoch[at];
   }
 
   /**

@@ -97,6 +97,7 @@ function fetch(machine: LogMachine, host: object, offset: number, maxBytes: numb
   const at = plan.addPartition();
   plan.slot[at] = slot;
   plan.rowEpoch[at] = machine.row.rowEpoch;
+  plan.rowLeaderEpoch[at] = machine.row.leaderEpoch;
   plan.available[at] = 1;
   plan.fetchOffset[at] = offset;
   plan.maxBytesOf[at] = maxBytes;

@@ -208,3 +208,20 @@ test('over the quota, a follower that is not in sync gets no records of throttle
   memory.replicationRates.set('leader', Infinity, clock.monotonicMs());
   assert.deepEqual(bytesOf(FOLLOWER), all);
 });
+
+test('a fetch that has waited for the disk reads nothing of a partition whose leader has changed meanwhile', () => {
+  for (const state of [replicaState.follower, replicaState.leader]) {
+    const made = machine(15);
+    made.reader.readsLater = true;
+    const asked = [0, 1].map((topic) => ({ topic, partition: 0, fetchOffset: 8, currentLeaderEpoch: 5 }));
+    assert.equal(made.fetch(NEW_SESSION, asked), null);
+    const row = made.shard.memory.table.row(slotOf(1, 0));
+    Object.assign(row, { state, leaderEpoch: 7, highWatermark: 10 }).publish();
+    for (const read of made.reader.later) read();
+    made.shard.settle();
+    assert.deepEqual(told(made.takeResponse()!), [
+      ['0/0', ErrorCode.NONE, 4, BATCH_BYTES],
+      ['1/0', ErrorCode.NONE, 4, 0],
+    ]);
+  }
+});
