@@ -1,3 +1,4 @@
+import { RECOVERY_EPOCHS } from '../consensus/other_history.ts';
 import { ImageReader } from '../metadata/image_reader.ts';
 import type { MetadataChanges } from '../metadata/metadata_changes.ts';
 import { MetadataImage } from '../metadata/metadata_image.ts';
@@ -77,7 +78,8 @@ export class CommittedMetadata {
     publishedOffset.beginApplying();
     const unreadable = this.#reader.startFrom(start, changes) ?? this.#reader.readTo(committed, changes);
     if (unreadable !== null) return unreadable;
-    localReplicas.begin();
+    const hasReadRecovery = this.#reader.lastEpoch - (start.snapshot?.epoch ?? 0) >= RECOVERY_EPOCHS;
+    localReplicas.begin(hasReadRecovery);
     const problem = applied();
     if (problem !== null) return problem;
     localReplicas.leaving?.skippedTo(committed);

@@ -43,6 +43,11 @@ export class ImageReader {
     return this.#reader?.nextOffset ?? 0;
   }
 
+  /** Epoch of the quorum at the last applied record; -1 before the first one. */
+  get lastEpoch(): number {
+    return this.#reader?.leaderEpoch ?? -1;
+  }
+
   /** Size of all batches that were read from segments. */
   get bytesRead(): number {
     return this.#earlierBytes + (this.#reader?.bytesRead ?? 0);

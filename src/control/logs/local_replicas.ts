@@ -84,6 +84,11 @@ export class LocalReplicas {
   #hasBegun = false;
   /** Ids of topics that were deleted according to the metadata read at the start, but whose directories still exist. */
   readonly #deletedIds = new Set<Uuid>();
+  /**
+   * Whether the metadata read at the start contains a recovery of the quorum. An earlier recovery from an older log may
+   * then have brought a deleted topic back, and its directories may have records that nobody has deleted.
+   */
+  #hasReadRecovery = false;
   /** Rows of new partitions that wait until a deleted partition has freed the directory name, by that name. */
   readonly #waiting = new Map<string, number>();
 
@@ -134,9 +139,10 @@ export class LocalReplicas {
   }
 
   /** Places all replicas, now that the start has read the metadata. Further calls have no effect. */
-  begin(): void {
+  begin(hasReadRecovery: boolean): void {
     if (this.#hasBegun) return;
     this.#hasBegun = true;
+    this.#hasReadRecovery = hasReadRecovery;
     const { foundLogs, memory } = this.#options;
     const found = new Map<number, FoundLog>();
     for (const [slot, replica] of this.#replicas) {
@@ -324,8 +330,9 @@ export class LocalReplicas {
 
   /**
    * Renames the directories of partitions that this node does not host. If the metadata contains the deletion of the
-   * topic, the directory is marked for removal. Any other directory gets the ending `-stray` and is kept, because the
-   * metadata may be what is wrong. Called after all metadata was read and before any log is opened. Blocks.
+   * topic and no recovery of the quorum, the directory is marked for removal. Any other directory gets the ending `-stray`
+   * and is kept, because the metadata may be what is wrong. Called after all metadata was read and before any log is
+   * opened. Blocks.
    *
    * Returns a failure if the checkpoints cannot forget them.
    */
@@ -356,7 +363,7 @@ export class LocalReplicas {
     const { disk, kernels, log } = this.#options.ports;
     const path = `${logDirectoryPath}/${name}`;
     const topicId = readPartitionMetadata(disk, kernels, path);
-    if (typeof topicId === 'string' && this.#deletedIds.has(topicId)) {
+    if (typeof topicId === 'string' && this.#deletedIds.has(topicId) && !this.#hasReadRecovery) {
       const error = disk.rename(path, `${logDirectoryPath}/${deletedDirectoryName(topic, partition, topicId)}`);
       if (error === null) return [];
     }

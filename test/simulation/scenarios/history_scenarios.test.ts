@@ -113,6 +113,25 @@ test('I1: a majority that returns after a recovery ends, and rejoins with record
   assertNothingLost(scenario);
 });
 
+test('I13: a recovery from a log that has deleted a topic keeps the files of a node that still had it', () => {
+  const scenario = forkable({ hasTopicCycle: true });
+  const [node, other] = scenario.nodes.all as [SimNode, SimNode];
+  const idFiles = (): string[] =>
+    [...node.disk.tree.files()].map(({ path }) => path).filter((path) => /^\/data\/[^_].*\.metadata$/.test(path));
+  scenario.until('both topics exist', () => idFiles().filter((path) => /-0\//.test(path)).length === 2);
+  node.kill();
+  scenario.world.runFor(10_000);
+  for (const one of scenario.nodes.all) one.kill();
+  copyFiles(other, node, '/copy');
+  const [own, source] = [survivorOf(node), survivorOf(node, '/copy/data')];
+  assert.ok([...own.image.topics()].some(({ id }) => source.deletedTopics.has(id)));
+  assert.equal(typeof recoverQuorum(portsOf(node), node.config, own, source), 'object');
+  forgetStaticVoters(scenario);
+  node.start();
+  scenario.until('the node runs', () => node.state === 'up');
+  assert.ok(idFiles().some((path) => path.includes('-stray/')));
+});
+
 test('I13: voters that have given up their metadata elect nobody until they have copied that of a leader', () => {
   const scenario = forkable();
   const [survivor, ...others] = scenario.nodes.all as [SimNode, ...SimNode[]];
