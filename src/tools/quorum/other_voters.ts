@@ -1,4 +1,3 @@
-import { PLAIN_LINK } from '../../client/link.ts';
 import { addressText, type Address } from '../../config/address.ts';
 import { commandPorts } from '../common/command_ports.ts';
 import { explain, speaksTls } from '../common/first_contact.ts';
@@ -16,7 +15,8 @@ export type AskVoters = (servers: readonly Address[]) => Promise<OtherVoters>;
 
 /** Asks the voters at these addresses for their leader. */
 export const askVoters: AskVoters = async (servers) => {
-  const settings = { servers, link: PLAIN_LINK, clientId: 'millrace', requestTimeoutMs: REQUEST_TIMEOUT_MS };
+  const link = { tls: null, login: null };
+  const settings = { servers, link, clientId: 'millrace', requestTimeoutMs: REQUEST_TIMEOUT_MS };
   const status = await askQuorum(settings);
   if (status.kind === 'led') return status;
   using opened = new DisposableStack();
