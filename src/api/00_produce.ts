@@ -71,7 +71,7 @@ export class ProduceHandler implements ApiHandler {
     if (recordErrorsAt >= 0) {
       // The partition's owner has put the errors of single records into the memory of the batch.
       this.#recordErrors.take(host.arenaView, recordErrorsAt);
-      noteRecordErrors(request, at, errorCode, this.#recordErrors);
+      noteRecordErrors(request, host, at, errorCode, this.#recordErrors);
     }
     noteOutcome(request, at, errorCode, baseOffset, logAppendTimeMs, logStartOffset);
     if (request.parts === 0) completeProduce(request, host);

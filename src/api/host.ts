@@ -101,6 +101,8 @@ export interface ApiHost extends HostView {
   holdResponse(request: Request, bytes: number, mayWait?: boolean): boolean;
   /** The same for the request that was just decoded, if the requests of its API usually wait as bytes. */
   holdDecoded(request: Request): boolean;
+  /** Counts up to this many error messages of a Produce response. Returns for how many there is space. */
+  holdErrorTexts(request: Request, count: number): number;
   /**
    * Keeps the body of a request whose handler returns before it has read all of it. No later request of the connection
    * begins until the handler has finished, after one or more calls of `resume`.

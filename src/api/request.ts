@@ -112,7 +112,7 @@ export class Request {
   isFollowerFetch = false;
   /** Errors of single records and current leaders, for partitions in a Produce response. Null if there are none. */
   details: PartitionDetails[] | null = null;
-  /** Number of error messages, for batches and for single records, that `details` was offered. */
+  /** Number of error messages, for batches and for single records, that `RequestMemory` has counted. Zero in the pool. */
   errorTexts = 0;
   /** The records of a fetch, which are sent after `response`. Each piece has its own memory. */
   readonly pieces: ResponsePiece[] = [];
@@ -153,7 +153,6 @@ export class Request {
     this.fetch = null;
     this.isFollowerFetch = false;
     this.details = null;
-    this.errorTexts = 0;
     this.next = null;
     this.response.clear();
   }

@@ -147,7 +147,8 @@ export class Dispatcher {
         this.#withoutCredit.add(connection);
         return;
       }
-      if (!isProduce && this.#buffers.isOverdrawn && !this.#isUrgent(connection, apiKey, length)) {
+      const lacksSpace = isProduce ? this.#buffers.isExhausted : this.#buffers.isOverdrawn;
+      if (lacksSpace && !this.#isUrgent(connection, apiKey, length)) {
         this.#withoutSpace.add(connection);
         return;
       }
@@ -214,7 +215,7 @@ export class Dispatcher {
    */
   #isUrgent(connection: Connection, apiKey: number, length: number): boolean {
     if (!this.#isOfController(connection)) return false;
-    if (apiKey === ApiKey.DescribeConfigs || this.#requests.memory.shareOfLists(apiKey) !== undefined) return false;
+    if (this.#requests.memory.shareOfLists(apiKey) !== undefined) return false;
     return length <= SMALL_FRAME_BYTES || apiTable.get(apiKey)?.onClients !== true;
   }
 

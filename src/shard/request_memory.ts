@@ -21,6 +21,7 @@ export class RequestMemory {
   readonly ofAppends: DecodedShare = { freeBytes: APPENDS_BYTES_MAX };
   readonly #ofProduce: DecodedShare = { freeBytes: PRODUCE_BYTES_MAX };
   #responseBytes = 0;
+  #errorTexts = 0;
 
   /** Returns the share against which a request counts. None may be decoded while its share is overdrawn. */
   shareOf(apiKey: number, frameBytes: number, isOfController = false): DecodedShare {
@@ -40,7 +41,8 @@ export class RequestMemory {
   holdList(request: Request, topicCount: number): void {
     const share = this.#ofLists.get(request.apiKey);
     if (share === undefined) return;
-    request.listedBytes = request.apiKey === ApiKey.Metadata ? topicCount * LISTED_TOPIC_BYTES : LIST_BYTES;
+    if (request.apiKey === ApiKey.Metadata) request.listedBytes = topicCount * LISTED_TOPIC_BYTES;
+    else request.listedBytes = request.apiKey === ApiKey.DescribeConfigs ? LISTED_CONFIGS_BYTES : LIST_BYTES;
     share.freeBytes -= request.listedBytes;
   }
 
@@ -69,6 +71,15 @@ export class RequestMemory {
     return (this.#ofProduce.freeBytes -= bytes) >= 0;
   }
 
+  /** Returns how many of these error messages a Produce response may have. It gets its first whatever others do. */
+  holdErrorTexts(request: Request, count: number): number {
+    const free = Math.max(ERROR_TEXTS_MAX - this.#errorTexts, request.errorTexts === 0 ? 1 : 0);
+    const held = Math.min(count, free, ERROR_TEXTS_OF_REQUEST_MAX - request.errorTexts);
+    request.errorTexts += held;
+    this.#errorTexts += held;
+    return held;
+  }
+
   /** Counts more memory for the response of a request. Returns false if the response must be given up. */
   holdResponse(request: Request, bytes: number, mayWait = false): boolean {
     // Beyond a few KiB, a response that may wait has used up what is free.
@@ -85,6 +96,8 @@ export class RequestMemory {
   release(request: Request): void {
     if (request.decodedBytes > 0) request.decodedShare!.freeBytes += request.decodedBytes;
     this.#responseBytes -= Math.max(0, request.heldResponseBytes - FREE_RESPONSE_BYTES);
+    this.#errorTexts -= request.errorTexts;
+    request.errorTexts = 0;
     request.decodedBytes = 0;
     request.heldResponseBytes = 0;
   }
@@ -96,6 +109,7 @@ function sharesOf(apiKeys: Iterable<number>, freeBytes: number): ReadonlyMap<num
 
 const LISTING = [
   ApiKey.Metadata,
+  ApiKey.DescribeConfigs,
   ApiKey.ListGroups,
   ApiKey.ListTransactions,
   ApiKey.ListConfigResources,
@@ -111,6 +125,8 @@ const LISTS_BYTES_MAX = 127 * 1024 * 1024;
 /** An estimate for a large cluster. Only Metadata is frequent enough to need a better one. */
 const LIST_BYTES = 16 * 1024 * 1024;
 const LISTED_TOPIC_BYTES = 12;
+/** DescribeConfigs lists the configs of one resource at a time. A broker has the most. */
+const LISTED_CONFIGS_BYTES = 256 * 1024;
 /** What an append takes in the queue of its partition, and on its way back from another shard. */
 export const APPEND_BYTES = 128;
 const APPENDS_BYTES_MAX = 256 * 1024 * 1024;
@@ -124,7 +140,10 @@ const LARGE_REQUESTS_BYTES_MAX = 128 * 1024 * 1024;
 const CONTROLLER_REQUESTS_BYTES_MAX = 64 * 1024 * 1024;
 const PRODUCE_BYTES_MAX = 128 * 1024 * 1024;
 const FREE_PRODUCE_BYTES = 4096;
+/** Each text is far longer than a record. Further batches get only their error code. */
+const ERROR_TEXTS_OF_REQUEST_MAX = 10_000;
+const ERROR_TEXTS_MAX = 250_000;
 const RESPONSE_BYTES_MAX = 256 * 1024 * 1024;
 /** A response up to this size is never given up because of others, unless it may wait. */
-const FREE_RESPONSE_BYTES = 1024 * 1024;
+export const FREE_RESPONSE_BYTES = 1024 * 1024;
 const FREE_WAITING_BYTES = 16 * 1024;

@@ -39,7 +39,7 @@ import type { Connections } from './network/connections.ts';
 import { ConvertedBatches } from './converted_batches.ts';
 import type { LeaderAppends } from './replicas/leader_appends.ts';
 import type { ParkedFetches } from './parked_fetches.ts';
-import { APPEND_BYTES, RequestMemory } from './request_memory.ts';
+import { APPEND_BYTES, FREE_RESPONSE_BYTES, RequestMemory } from './request_memory.ts';
 import type { RequestPool } from './request_pool.ts';
 import type { RequestTiming } from './request_timing.ts';
 import { SteppedRequests } from './stepped_requests.ts';
@@ -206,13 +206,19 @@ export class Requests implements ApiHost, AppendSink {
   }
 
   holdResponse(request: Request, bytes: number, mayWait = false): boolean {
-    return this.memory.holdResponse(request, bytes, mayWait);
+    if (!this.memory.holdResponse(request, bytes, mayWait)) return false;
+    // Hundreds of requests may have begun before slow readers took the memory for sending.
+    return request.heldResponseBytes <= FREE_RESPONSE_BYTES || !this.#options.responses.isExhausted;
   }
 
   holdDecoded(request: Request): boolean {
     if (request.decodedShare!.freeBytes < 0) return false;
     this.countDecoded(request);
     return true;
+  }
+
+  holdErrorTexts(request: Request, count: number): number {
+    return this.memory.holdErrorTexts(request, count);
   }
 
   /** Counts what the handler has just decoded, if the request is not answered yet. */
@@ -223,10 +229,16 @@ export class Requests implements ApiHost, AppendSink {
     this.memory.holdList(request, this.image.topicCount);
   }
 
-  /** Counts a Produce request that has handed out all its batches. Without space, it times out at once. */
+  /**
+   * Counts a Produce request that has handed out all its batches. Without space, it times out at once, and so do
+   * those in front of it, because its response cannot leave before theirs.
+   */
   countProduce(request: Request): void {
-    if (request.done || request.acks !== -1 || this.memory.holdProduce(request)) return;
-    this.handlers.produce.expire(request, this);
+    const { oldest } = request.origin as Connection;
+    if ((request === oldest && !awaitsFollowers(request)) || this.memory.holdProduce(request)) return;
+    for (let each = oldest; each !== null; each = each.next) {
+      if (awaitsFollowers(each)) this.handlers.produce.expire(each, this);
+    }
   }
 
   pause(request: Request): void {
@@ -565,8 +577,13 @@ export class Requests implements ApiHost, AppendSink {
     empty(request.pieces);
     if (request.fetch !== null) this.handlers.fetch.forget(request);
     if (request.listedBytes > 0) this.memory.releaseList(request);
-    if (request.decodedBytes + request.heldResponseBytes > 0) this.memory.release(request);
+    if (request.decodedBytes + request.heldResponseBytes + request.errorTexts > 0) this.memory.release(request);
+    request.details = null;
     request.done = true;
     this.#options.pool.give(request);
   }
+}
+
+function awaitsFollowers({ done, acks }: Request): boolean {
+  return !done && acks === -1;
 }

@@ -2,10 +2,12 @@
 import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ApiHost } from '../../src/api/host.ts';
+import { noteRecordErrors } from '../../src/api/produce/produce_outcomes.ts';
 import type { Request } from '../../src/api/request.ts';
 import { ByteReader, ByteWriter } from '../../src/base/bytes.ts';
 import type { ReceivedCall } from '../../src/calls/call_header.ts';
 import { ownerRequest } from '../../src/calls/partition_calls.ts';
+import { RecordErrors } from '../../src/partition/record_errors.ts';
 import { ApiKey } from '../../src/protocol/api_keys.ts';
 import { codecOf } from '../../src/protocol/codec.ts';
 import { ErrorCode } from '../../src/protocol/errors.ts';
@@ -224,6 +226,40 @@ test('a long Produce response waits only while there is space, and is freed when
   shard.assertIdle();
 });
 
+test('a long Produce response needs space behind a waiting one too', () => {
+  const shard = new SmallShard();
+  shard.requests.memory.holdProduce({ response: { position: 128 * MIB - 10_000 }, details: null } as Request);
+  const frames = Buffer.concat([
+    produceFrame(1, [HERE], -1),
+    produceFrame(
+      2,
+      times(200, () => 99),
+      1,
+    ),
+  ]);
+  deepEqual([send(shard, frames), send(shard, frames)], [0, 2]);
+});
+
+test('errors of records that arrive while Produce waits share a limit, and are freed afterwards', () => {
+  const shard = new SmallShard();
+  times(25, (index) => shard.requests.holdErrorTexts({ errorTexts: 0 } as Request, index === 0 ? 9985 : 10_000));
+  const errors = new RecordErrors();
+  times(10, (index) => errors.add(index, 'time'));
+  const requests = times(3, (index) => {
+    send(shard, produceFrame(1, [HERE], -1));
+    noteRecordErrors(shard.pool.at(index), shard.requests, 0, ErrorCode.INVALID_TIMESTAMP, errors);
+    return shard.pool.at(index);
+  });
+  deepEqual(
+    requests.map(({ details }) => details![0]!.records.length),
+    [10, 5, 1],
+  );
+  times(3, (index) => shard.connections.byId(index + 1)!.closed('ECONNRESET'));
+  times(3, () => answerNext(shard.appendsHere, ErrorCode.NONE, 0));
+  ok(requests.every(({ details }) => details === null));
+  equal(shard.requests.holdErrorTexts({ errorTexts: 0 } as Request, 100), 15);
+});
+
 test('Produce leaves the last requests of the pool to other APIs', (t) => {
   const shard = new SmallShard();
   t.mock.getter(shard.pool, 'inUse', () => 60_000);
@@ -286,6 +322,19 @@ test('an administrator waits for the memory of responses on a listener for contr
   equal(send(shard, describeConfigs(1), CONTROLLER_LISTENER), 0);
 });
 
+test('far beyond the memory for unread responses, Produce waits and a long response is given up', () => {
+  const shard = new SmallShard({ responseBytes: MIB });
+  shard.connect().deliver(describeConfigs(5000));
+  shard.turn();
+  shard.buffers.takenBytes += 258 * MIB;
+  send(shard, produceFrame(1, [HERE], 1));
+  equal(shard.appendsHere.length, 0);
+  match(shard.rejections.join(), /does not fit into memory/);
+  shard.buffers.takenBytes -= 258 * MIB;
+  shard.settle();
+  equal(shard.appendsHere.length, 1);
+});
+
 test('only a few requests for a list of everything are under way', (t) => {
   const shard = new SmallShard();
   const { mock } = t.mock.method(shard.requests as ApiHost, 'ask', () => {});
@@ -295,6 +344,14 @@ test('only a few requests for a list of everything are under way', (t) => {
   for (const call of mock.calls.slice(0, 2 * shard.requests.shards)) call.arguments[3]!(null);
   shard.settle();
   equal(mock.callCount(), 10 * shard.requests.shards);
+});
+
+test('DescribeConfigs counts its list of configs while its response is unfinished', () => {
+  const shard = new SmallShard();
+  shard.requests.memory.shareOfLists(ApiKey.DescribeConfigs)!.freeBytes = 0;
+  times(2, () => shard.connect().deliver(describeConfigs(200)));
+  shard.turn();
+  equal(shard.pool.inUse, 1);
 });
 
 test('a request cannot leave a waiting call for each of very many elements', () => {
@@ -342,6 +399,19 @@ test('of many long requests only a few go far at a time, and a short one does no
   equal(done[20], 10);
   while (stepped.hasWork) run();
   deepEqual(new Set(done), new Set([200, 10]));
+});
+
+test('most of a crowd stay at their first step, and another API does not wait for them', () => {
+  const stepped = new SteppedRequests();
+  const done = times(1001, () => 0);
+  function* steps(index: number): Generator<void, void> {
+    for (; done[index]! < 10; done[index]!++) yield;
+  }
+  times(1001, (index) => stepped.begin({ parts: 0, apiKey: index < 1000 ? 1 : 2 } as Request, steps(index)));
+  while (done[1000]! < 10) stepped.continue();
+  equal(done.filter((count) => count > 0).length, 129);
+  while (stepped.hasWork) stepped.continue();
+  deepEqual(new Set(done), new Set([10]));
 });
 
 test('a request that would keep control busy for many seconds is not passed on', () => {

@@ -253,7 +253,7 @@ export class ProduceDistribution implements UnpackingRequest, PausedRequest {
     const batch = this.#verification!.take(this.#walker.recordsStart);
     const rejection = this.#rejection(request);
     if (batch === null || rejection !== ErrorCode.NONE) return rejection;
-    if (batch.message !== null) noteMessage(request, this.#at, batch.message);
+    if (batch.message !== null) noteMessage(request, this.#host, this.#at, batch.message);
     if (batch.errorCode !== ErrorCode.NONE) return batch.errorCode;
     this.#origin = batch.guard;
     // The topic may have been created again during the pause.
@@ -371,13 +371,13 @@ export class ProduceDistribution implements UnpackingRequest, PausedRequest {
 
   #rejectUnpacked(request: Request): void {
     const { errorCode, message, ruleCheck } = this.#unpacking;
-    if (ruleCheck.errors.count > 0) noteRecordErrors(request, this.#at, errorCode, ruleCheck.errors);
+    if (ruleCheck.errors.count > 0) noteRecordErrors(request, this.#host, this.#at, errorCode, ruleCheck.errors);
     this.#reject(request, errorCode, message);
   }
 
   #reject(request: Request, errorCode: ErrorCode, message: string | null): void {
     if (message !== null) {
-      noteMessage(request, this.#at, message);
+      noteMessage(request, this.#host, this.#at, message);
       this.#shared.rejections.note(request, this.#host, this.#topic!.name, message);
     }
     this.#countRejection();

@@ -33,15 +33,21 @@ export function noteDetails(request: Request, details: PartitionDetails): void {
 }
 
 /** Says why a batch was rejected, unless the response has enough such texts. */
-export function noteMessage(request: Request, at: number, message: string): void {
-  if (request.errorTexts++ < ERROR_TEXTS_MAX) noteDetails(request, { place: at, message, records: [], leader: null });
+export function noteMessage(request: Request, host: ApiHost, at: number, message: string): void {
+  if (host.holdErrorTexts(request, 1) === 0) return;
+  noteDetails(request, { place: at, message, records: [], leader: null });
 }
 
 /** Names the records because of which a batch was rejected, as far as the response has space for their texts. */
-export function noteRecordErrors(request: Request, at: number, errorCode: number, errors: RecordErrors): void {
-  const length = Math.min(errors.count, ERROR_TEXTS_MAX - request.errorTexts);
-  if (length <= 0) return;
-  request.errorTexts += length;
+export function noteRecordErrors(
+  request: Request,
+  host: ApiHost,
+  at: number,
+  errorCode: number,
+  errors: RecordErrors,
+): void {
+  const length = host.holdErrorTexts(request, errors.count);
+  if (length === 0) return;
   const records = Array.from({ length }, (_, index) => ({
     batchIndex: errors.indexAt(index),
     message: RECORD_ERROR_MESSAGES[errors.errorAt(index)],
@@ -51,15 +57,13 @@ export function noteRecordErrors(request: Request, at: number, errorCode: number
   noteDetails(request, { place: at, message, records, leader: null });
 }
 
-/** Each text is far longer than a compressed record. Further batches get only their error code. */
-const ERROR_TEXTS_MAX = 10_000;
-
 /** Inserts the details into the response, and sends it. */
 export function completeProduce(request: Request, host: ApiHost): void {
   const { details } = request;
   if (details !== null) {
     const leaderIds = new Set(details.flatMap(({ leader }) => leader?.id ?? []));
     insertDetails(request.response, request.apiVersion, details, endpointsOf(leaderIds, request, host));
+    request.details = null;
   }
   host.complete(request);
 }

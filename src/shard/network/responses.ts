@@ -50,6 +50,10 @@ export class Responses implements ResponseMemory {
     return this.#buffers.space;
   }
 
+  get isExhausted(): boolean {
+    return this.#buffers.isExhausted;
+  }
+
   take(bytes: number): ResponsePiece {
     return new Piece(this.#buffers.take(bytes));
   }

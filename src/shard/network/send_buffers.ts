@@ -37,6 +37,11 @@ export class SendBuffers {
     return this.takenBytes > OVERDRAFT * this.#budgetBytes;
   }
 
+  /** True if responses have gone so far beyond that point that Produce must wait too. Its responses can be long as well. */
+  get isExhausted(): boolean {
+    return this.takenBytes > OVERDRAFT * this.#budgetBytes + LAST_RESERVE_BYTES;
+  }
+
   /** Returns a buffer of at least `bytes`. */
   take(bytes: number): SendBuffer {
     const power = Math.max(LEAF_POWER, 32 - Math.clz32(Math.max(bytes, 1) - 1));
@@ -119,3 +124,5 @@ const SHARE = 4;
 const SPACE_BYTES_MIN = 64 * 1024;
 /** The first batch of a fetch comes whole and may exceed the budget. That alone must not stop other requests. */
 const OVERDRAFT = 1.5;
+/** As much as the longest response, so that no single client stops the producers. */
+const LAST_RESERVE_BYTES = 256 * 1024 * 1024;
