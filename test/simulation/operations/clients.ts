@@ -16,7 +16,7 @@ import type { World } from '../ports/world.ts';
 import type { ClusterTruth, Partition } from './cluster_truth.ts';
 import type { Ledger } from './ledger.ts';
 import type { Machine } from './machine.ts';
-import { batchOf, FILLER, recordsIn, type NumberedRecord } from './stored_records.ts';
+import { batchOf, FILLER, isEmptyBatch, recordsIn, type NumberedRecord } from './stored_records.ts';
 
 /** The time limit in each request. */
 export const REQUEST_MS = 3000;
@@ -112,7 +112,8 @@ export class Clients {
       const next = nextOffsetAfter(batches);
       const sound = recordsIn(batches);
       records.push(...sound);
-      if (next >= 0 && sound.at(-1)?.offset !== next - 1) return `a damaged batch behind offset ${fetchOffset}`;
+      const end = nextOffsetAfter(batches, (at) => !isEmptyBatch(batches, at));
+      if (end >= 0 && sound.at(-1)?.offset !== end - 1) return `a damaged batch behind offset ${fetchOffset}`;
       if (next <= fetchOffset || next >= found.highWatermark) return records;
       fetchOffset = next;
     }
@@ -141,12 +142,12 @@ export class Clients {
   }
 }
 
-/** Returns the offset after the last complete batch, or −1. */
-function nextOffsetAfter(bytes: Uint8Array): number {
+/** Returns the offset after the last complete batch whose position `counts`, or −1. */
+function nextOffsetAfter(bytes: Uint8Array, counts: (at: number) => boolean = () => true): number {
   const view = viewOf(bytes);
   let next = -1;
   for (let at = 0; at + RECORDS_AT <= bytes.length && at + sizeOf(view, at) <= bytes.length; at += sizeOf(view, at)) {
-    next = baseOffsetOf(view, at) + lastOffsetDeltaOf(view, at) + 1;
+    if (counts(at)) next = baseOffsetOf(view, at) + lastOffsetDeltaOf(view, at) + 1;
   }
   return next;
 }

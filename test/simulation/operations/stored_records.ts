@@ -77,6 +77,12 @@ export function recordsIn(bytes: Uint8Array): NumberedRecord[] {
   return found;
 }
 
+/** Whether the batch at this position is sound and has no records, as compaction can leave it. */
+export function isEmptyBatch(bytes: Uint8Array, at: number): boolean {
+  const view = viewOf(bytes);
+  return recordCountOf(view, at) === 0 && crcOf(view, at) === computeCrc(bytes, at, sizeOf(view, at), simKernels);
+}
+
 /** The records on one disk. */
 export interface StoredRecords {
   /** The records of each partition's log, in their order, by the name of its directory. */
