@@ -20,7 +20,7 @@ import { findUnknownBroker } from '../log-dirs/unknown_broker.ts';
 import { ClusterMetadata } from './cluster_metadata.ts';
 import type { ControlPorts } from './control_ports.ts';
 import { FoundLogs } from './logs/found_logs.ts';
-import { findLoneFutureLog } from './logs/future_logs.ts';
+import { findLoneFutureLog, warnOfLoneStrays } from './logs/lone_logs.ts';
 import { MembershipGroup } from './seeds/members/membership_group.ts';
 import { allocateNodeMemory, type NodeMemory } from './node_memory.ts';
 import { ownEndpoints } from './own_endpoints.ts';
@@ -183,6 +183,7 @@ function openMetadata(
         partitions: vanished,
       });
     }
+    warnOfLoneStrays(ports, directories, localReplicas);
     replacedLogs.find();
     forgetLastStop(ports, directories);
     const failure = localReplicas.setStraysAside();
