@@ -61,10 +61,11 @@ export async function greet(
   }
 }
 
-/** Whether a server shows a certificate, trusted or not. Such a listener may drop a client without TLS without an alert. */
+/** Whether a server answers in TLS, trusted or not. Such a listener may drop a client without TLS without an alert. */
 export async function speaksTls(options: ClusterOptions, address: Address): Promise<boolean> {
   const answer = await greet(options, address, readTlsSettings(() => undefined, 'client') as TlsSettings);
-  return typeof answer === 'string' || answer.why.includes('certificate');
+  // With TLS 1.2, a server that requires a client certificate sends an alert before its own certificate is checked.
+  return typeof answer === 'string' || /certificate|alert/.test(answer.why);
 }
 
 function isController(versions: ServedVersions): boolean {

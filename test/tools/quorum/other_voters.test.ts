@@ -28,3 +28,9 @@ test('the proxy of a lost voter does not count as that voter', async () => {
   await using proxy = await FakeServer.receiving((socket) => socket.destroy());
   equal(await isUncertain(proxy), false);
 });
+
+test('a voter that ends the handshake with an alert, as TLS 1.2 does without a client certificate, may have a leader', async () => {
+  const handshakeFailure = Uint8Array.of(21, 3, 3, 0, 2, 2, 40);
+  await using voter = await FakeServer.receiving((socket) => socket.end(handshakeFailure));
+  equal(await isUncertain(voter), true);
+});
