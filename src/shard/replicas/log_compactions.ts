@@ -178,13 +178,15 @@ export class LogCompactions {
     if (replica === null || replica.segmentsInCompaction !== null || this.#waitingPlan !== null) return answer(null);
     const log = replica.log!;
     replica.yieldsCompactionUntilMs = this.#clock.monotonicMs() + YIELD_MS;
-    const { logEndOffset } = log;
-    const undecidedFrom = Math.min(log.producers.firstUnstableOffset, logEndOffset);
+    const { logEndOffset, producers } = log;
+    const undecidedFrom = Math.min(producers.firstUnstableOffset, logEndOffset);
     const lastProducerBatches = lastProducerBatchesIn(log);
     const waitingPlan = { replica, answer };
     this.#waitingPlan = waitingPlan;
     const plan = (): void => {
       if (this.#waitingPlan !== waitingPlan) return;
+      // A truncation replaces the producers. A transaction can then be open below `undecidedFrom`.
+      if (log.producers !== producers) return this.#endPlan(null);
       const range = this.#rangeOf(replica, log, undecidedFrom);
       if (log.recoveryPoint < logEndOffset || !range.isDue) return this.#endPlan(null);
       const { deleteRetentionMs, maxDecompressedMessageBytes, maxMessageBytes } = replica.topicConfig;

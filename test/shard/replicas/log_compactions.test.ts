@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { mock, test } from 'node:test';
 import { nodeCall } from '../../../src/calls/call_header.ts';
 import { Call } from '../../../src/calls/table.ts';
 import { dispatchTo } from '../../calls/partial_dispatch.ts';
@@ -23,7 +23,7 @@ import { LogMachine } from '../../log/log_machine.ts';
 const SLOT = 1;
 
 /** Has a log with three closed segments planned. */
-function planned(isr = [1, 2]) {
+function planned(isr = [1, 2], duringFlush?: (machine: LogMachine, log: PartitionLog) => void) {
   const machine = new LogMachine(1);
   const log = machine.open({ segmentBytes: 200, gapsAllowed: true });
   for (let offset = 0; offset < 4; offset++) {
@@ -36,6 +36,8 @@ function planned(isr = [1, 2]) {
   log.replaceSegments = ([first], end) => running.push({ first: first!, end });
   const { owner, calls, replica, recoveryPoints } = compactionsOf(machine, log);
   replica.leadership.isr = isr;
+  let flushed!: (failure: LogFailure | null) => void;
+  if (duringFlush !== undefined) mock.method(log, 'flush', (done: typeof flushed) => (flushed = done), { times: 1 });
   let keepsDeletions: boolean | undefined;
   const target = { apiVersion: 0, slot: SLOT, rowEpoch: 0 };
   calls.ask(
@@ -46,6 +48,10 @@ function planned(isr = [1, 2]) {
       keepsDeletions = codecOf(planResponse).decode(reader!, 0)?.plan?.keepsDeletions;
     },
   );
+  if (duringFlush !== undefined) {
+    duringFlush(machine, log);
+    log.flush(flushed);
+  }
   machine.world.runFor(100);
   return { machine, log, owner, calls, target, replica, keepsDeletions, running, recoveryPoints };
 }
@@ -123,6 +129,22 @@ test('a log is not given up for damage that a truncation behind the planned segm
     );
     assert.equal(replica.cannotBeCompacted, !isTruncated);
   }
+});
+
+test('no plan is made if the log is truncated during its flush, because a transaction may be open there now', () => {
+  const { replica } = planned([1, 2], (machine, log) => {
+    assert.equal(machine.truncate(log, 2), null);
+    for (let offset = 2; offset < 5; offset++) {
+      const records = [{ offset, key: 'a', value: 'v'.repeat(150), timestamp: 1000 }];
+      const producer = { producerId: 7, baseSequence: offset - 2, transaction: { isAborted: true } };
+      append(machine, log, [
+        encodeModelBatch({ ...plainBatch, ...producer, baseOffset: offset, lastOffset: offset, records }),
+      ]);
+    }
+  });
+  assert.equal(replica.segmentsInCompaction, null);
+  const trimmed = planned([1, 2], (machine, log) => machine.advance(log, 1));
+  assert.notEqual(trimmed.replica.segmentsInCompaction, null, 'retention does not prevent a plan');
 });
 
 function compactionsOf(machine: LogMachine, log: PartitionLog) {
