@@ -338,7 +338,8 @@ export class PartitionLog {
     const segment = this.#state.segments.all.findLast(({ baseOffset }) => baseOffset <= offset);
     const pointMax = segment?.baseOffset ?? offset;
     this.#state.limitRecoveryPoint(pointMax);
-    if (offset < this.logStartOffset) this.#state.options.publication.limitLogStart(pointMax);
+    // Retention goes on until the truncation begins, so even a log start below the offset needs its limit.
+    this.#state.options.publication.limitLogStart(offset < this.logStartOffset ? pointMax : this.logStartOffset);
   }
 
   /**

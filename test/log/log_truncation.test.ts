@@ -4,7 +4,7 @@ import { LogFailure } from '../../src/log/log_failure.ts';
 import type { LogProducers } from '../../src/log/log_producers.ts';
 import type { PartitionLog } from '../../src/log/partition_log.ts';
 import { inArena, makeBatch, type BatchProducer } from './batches.ts';
-import { concatenated, directory, LogMachine, readAll } from './log_machine.ts';
+import { concatenated, directory, LogMachine, readAll, slot } from './log_machine.ts';
 
 const config = { segmentBytes: 400, indexIntervalBytes: 100, fileDeleteDelayMs: 10 };
 const RECORDS = 30;
@@ -112,6 +112,15 @@ test('the recovery point for the checkpoint stays low from the preparation to th
   assert.deepEqual([log.recoveryPoint, machine.publishedRecoveryPoint], [RECORDS, baseOffset]);
   assert.equal(machine.truncate(log, 10), null);
   assert.equal(machine.publishedRecoveryPoint, 10);
+});
+
+test('the log start for the checkpoint stays low if retention passes the offset of a prepared truncation', () => {
+  const machine = new LogMachine(4);
+  const log = written(machine);
+  assert.equal(machine.advance(log, 2), null);
+  log.lowerRecoveryPoint(7);
+  assert.equal(machine.advance(log, 20), null);
+  assert.equal(machine.recoveryPoints.logStartMax(slot), 2);
 });
 
 test('the recovery point for the checkpoint does not pass an epoch that the file of leader epochs does not have yet', () => {
