@@ -152,6 +152,11 @@ export class AtomicFile {
     else this.#begin(bytes);
   }
 
+  /** Forgets the contents that wait. `ended` then tells only of the replacement in flight. */
+  dropWaiting(): void {
+    this.#waiting = null;
+  }
+
   #begin(bytes: Uint8Array): void {
     this.#inFlight = true;
     replaceFileLater(this.#disk, this.path, bytes, (error) => {

@@ -67,8 +67,9 @@ export class LeaderEpochFile {
     return null;
   }
 
-  /** `updated` is not called any more. */
+  /** `updated` is not called any more. No further write begins, because another log may get the same directory name. */
   stop(): void {
+    this.#file?.dropWaiting();
     this.#isStopped = true;
   }
 
