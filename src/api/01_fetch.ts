@@ -181,8 +181,9 @@ export class FetchHandler implements ApiHandler {
     const done = (): void => {
       request.parts--;
       if (request.parts > 0) return;
-      if (request.isAbandoned) host.returned(request);
-      else this.#begin(request, plan, host);
+      if (request.isAbandoned) return host.returned(request);
+      checkAgain(plan, request, host);
+      this.#begin(request, plan, host);
     };
     for (let at = 0; at < plan.partitionCount; at++) {
       const epoch = plan.lastFetchedEpoch[at]!;
@@ -466,7 +467,7 @@ export class FetchHandler implements ApiHandler {
     plan.isIncluded[at] = isIncluded || piece !== null || plan.diverging.has(at) ? 1 : 0;
     if (bytes > 0) session.moveToEnd(member);
     const slot = plan.slot[at]!;
-    if (plan.isIncluded[at] === 1 || !this.#isIdle(plan, member, slot, host)) return;
+    if (plan.isIncluded[at] === 1 || !this.#isIdle(plan, member, slot, host) || isDeleted(plan, at, host)) return;
     if (this.#staysIdle(plan, member, slot, host)) session.rest(member, slot);
   }
 
@@ -526,6 +527,22 @@ export class FetchHandler implements ApiHandler {
       },
     );
   }
+}
+
+/** Busy owners can take seconds to answer. Meanwhile topics may be deleted, and the client may lose its rights. */
+function checkAgain(plan: FetchPlan, request: Request, host: ApiHost): void {
+  for (let at = 0; at < plan.partitionCount; at++) if (isDeleted(plan, at, host)) plan.slot[at] = -1;
+  if (host.authorizer.isEnabled) hideNewlyDenied(plan, request, host);
+  if (host.nowMs >= (request.origin.login?.loggedIn?.expiresMs ?? Infinity)) plan.isWithheld = true;
+}
+
+/**
+ * Whether the partition's topic is gone. A fetch is not told so while it waits for an owner or the disk. Its slot may then
+ * belong to a new topic, even one that the client may not read.
+ */
+function isDeleted(plan: FetchPlan, at: number, { image }: ApiHost): boolean {
+  const { topic } = plan.topics[plan.topicOf[at]!]!;
+  return topic === null || image.topicById(topic.id) !== topic;
 }
 
 /**

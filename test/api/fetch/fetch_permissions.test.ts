@@ -1,5 +1,6 @@
 import { deepEqual, equal } from 'node:assert/strict';
 import { test } from 'node:test';
+import type { ApiHost } from '../../../src/api/host.ts';
 import { ErrorCode } from '../../../src/protocol/errors.ts';
 import { ALLOW_ALL, type Authorizer } from '../../../src/security/authorizer/authorizer.ts';
 import { CLUSTER } from '../../../src/security/authorizer/operations.ts';
@@ -55,6 +56,25 @@ test('a fetch gets no records of a topic whose right is taken away while it wait
     for (const topic of [0, 1]) shard.moveWatermark(slotOf(topic, 0), 1);
     shard.settle();
     deepEqual(told(machine.takeResponse()!), [FIRST_DENIED, ['1/0', 0, 1, BATCH_BYTES]]);
+  }
+});
+
+test('a fetch gets no records if its right or its login ends while an owner is asked for an epoch', (t) => {
+  for (const isExpired of [false, true]) {
+    const denied = new Set<string>();
+    const machine = machineWith(17, denied);
+    const { shard } = machine;
+    const row = shard.memory.table.row(slotOf(1, 0));
+    row.leaderEpoch = 5;
+    row.publish();
+    const { mock } = t.mock.method(shard.requests as ApiHost, 'ask', () => {});
+    equal(machine.fetch(NEW_SESSION, [BOTH[0]!, { ...BOTH[1]!, lastFetchedEpoch: 2 }]), null);
+    if (isExpired) Object.assign(machine.socket.events as Connection, { login: { loggedIn: { expiresMs: 0 } } });
+    else denied.add(TOPICS[0]!);
+    shard.moveWatermark(slotOf(0, 0), 1);
+    mock.calls[0]!.arguments[3]!(null);
+    shard.settle();
+    deepEqual(told(machine.takeResponse()!)[0], isExpired ? ['0/0', 0, 1, 0] : FIRST_DENIED);
   }
 });
 
