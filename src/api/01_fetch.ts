@@ -126,6 +126,12 @@ export class FetchHandler implements ApiHandler {
     if (session !== null && this.#parked.get(session) === request) this.#parked.delete(session);
   }
 
+  /** Ends the wait of a fetch whose session has ended or gone on. It keeps memory that the cache no longer counts. */
+  #stopWaiting(session: FetchSession, host: ApiHost): void {
+    const request = this.#parked.get(session);
+    if (request !== undefined) host.expireAt(request, host.nowMs);
+  }
+
   #readHead(plan: FetchPlan, host: ApiHost): void {
     const walker = this.#walker;
     plan.reset();
@@ -164,6 +170,7 @@ export class FetchHandler implements ApiHandler {
       sessions.remove(session.id);
       return ErrorCode.NONE;
     }
+    this.#stopWaiting(session, host);
     session.advanceEpoch();
     plan.session = session;
     plan.epochAfter = session.epoch;
@@ -506,6 +513,8 @@ export class FetchHandler implements ApiHandler {
       request.arrivalMs,
       (session) => {
         session.principal = request.session.principal;
+        // A closure would keep the plan in memory.
+        session.onEnd = this.#stopWaiting.bind(this, session, host);
         for (let at = 0; at < plan.partitionCount; at++) {
           const { topic, idWords, nameBytes } = plan.topics[plan.topicOf[at]!]!;
           const name = topic === null ? nameBytes : topic.nameBytes;
@@ -529,11 +538,12 @@ export class FetchHandler implements ApiHandler {
   }
 }
 
-/** Busy owners can take seconds to answer. Meanwhile topics may be deleted, and the client may lose its rights. */
+/** Busy owners can take seconds to answer. Meanwhile topics, the client's rights, its login and its session may end. */
 function checkAgain(plan: FetchPlan, request: Request, host: ApiHost): void {
   for (let at = 0; at < plan.partitionCount; at++) if (isDeleted(plan, at, host)) plan.slot[at] = -1;
   if (host.authorizer.isEnabled) hideNewlyDenied(plan, request, host);
   if (host.nowMs >= (request.origin.login?.loggedIn?.expiresMs ?? Infinity)) plan.isWithheld = true;
+  if (plan.session !== null && (plan.session.hasEnded || plan.session.epoch !== plan.epochAfter)) plan.maxWaitMs = 0;
 }
 
 /**

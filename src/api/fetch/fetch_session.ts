@@ -86,6 +86,9 @@ export class FetchSession {
   readonly createdMs: number;
   /** Who has created the session. For all others it does not exist. */
   principal = '';
+  /** True once it has left the cache. A fetch of it may still be under way. */
+  hasEnded = false;
+  onEnd: (() => void) | null = null;
   lastUsedMs: number;
   /** Session epoch that the next request must state. */
   epoch = 1;
@@ -170,6 +173,8 @@ export class FetchSession {
 
   /** Takes the partition out of the reading order until `wake`. */
   rest(partition: SessionPartition, slot: number): void {
+    // The shard's list would keep the whole session in memory, where nothing counts it.
+    if (this.hasEnded) return;
     this.#unlink(partition);
     this.#idle.add(partition, slot);
     this.idleCount++;
@@ -185,6 +190,8 @@ export class FetchSession {
 
   /** Wakes all partitions, because the session ends and nobody may find it any more. */
   end(): void {
+    this.hasEnded = true;
+    this.onEnd?.();
     if (this.idleCount === 0) return;
     for (const { partitions } of this.#topics.values()) {
       for (const partition of partitions.values()) this.wake(partition);

@@ -27,6 +27,8 @@ export class PlanPool {
   }
 
   give(plan: FetchPlan): void {
+    // An idle plan must not keep a session in memory that ends meanwhile.
+    if (plan.session !== null) plan.reset();
     if (this.#bytes > BYTES_MAX) this.#drop(plan);
     else this.#idle.push(plan);
   }

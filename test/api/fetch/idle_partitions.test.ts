@@ -83,6 +83,22 @@ test('a client learns that an idle partition was deleted', () => {
   }
 });
 
+test('nothing keeps a session that another connection closes or continues while its fetch waits', () => {
+  for (const epoch of [-1, 2]) {
+    const machine = new FetchMachine(17);
+    const { shard, socket } = machine;
+    const { sessionId: id } = machine.fetch({ id: 0, epoch: 0 }, ALL)!;
+    assert.equal(machine.fetch({ id, epoch: 1 }, [], [], WAITING), null);
+    const plan = shard.parked.all()[0]!.fetch!;
+    machine.socket = shard.connect();
+    machine.fetch({ id, epoch }, [], ALL.slice(0, 1));
+    machine.socket = socket;
+    assert.notEqual(machine.takeResponse(), null);
+    assert.equal(shard.requests.fetchSessions.idle.at(slotOf(0, 0)), null);
+    assert.equal(plan.session, null);
+  }
+});
+
 test('the stop answers a fetch that waits for idle partitions', () => {
   const machine = new FetchMachine(17);
   assert.equal(machine.fetch(idleSession(machine), [], [], WAITING), null);
