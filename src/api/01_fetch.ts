@@ -78,7 +78,13 @@ export class FetchHandler implements ApiHandler {
     if (request.account !== null) host.quotas.limitFetch(request, plan, host);
     const rejection = this.#takeApart(request, plan, host);
     if (rejection !== ErrorCode.NONE) return this.#answer.reject(request, plan, host, rejection);
-    if (!this.#plans.hold(plan, request.bodyEnd - request.bodyStart)) plan.maxWaitMs = 0;
+    if (!this.#plans.hold(plan, request.bodyEnd - request.bodyStart)) {
+      plan.maxWaitMs = 0;
+      if (this.#plans.isExhausted) {
+        plan.isWithheld = true;
+        return this.#begin(request, plan, host);
+      }
+    }
     if (!this.#askForEpochs(request, plan, host)) this.#begin(request, plan, host);
   }
 
@@ -404,7 +410,7 @@ export class FetchHandler implements ApiHandler {
     if (endsInPreviousEpoch(row, epoch, offset)) return ErrorCode.NONE;
     const isCurrent = epoch === row.leaderEpoch;
     const end = isCurrent ? endOfLog(row) : plan.epochEnds.get(at);
-    // A newer leader epoch began after the epoch ends were asked for.
+    // A newer leader epoch began after the epoch ends were asked for, or there was no memory to wait for them.
     if (end === undefined) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     if (end.errorCode !== ErrorCode.NONE) return end.errorCode as ErrorCode;
     if (end.offset < 0 || end.epoch < 0 || offset < row.logStartOffset) return ErrorCode.OFFSET_OUT_OF_RANGE;

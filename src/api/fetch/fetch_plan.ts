@@ -24,7 +24,7 @@ export class FetchPlan {
   maxWaitMs = 0;
   minBytes = 0;
   maxBytes = 0;
-  /** True if the response must have no records, because the client is over its quota or its login has expired. */
+  /** True if the response must have no records, because of a quota, an expired login or a lack of memory. */
   isWithheld = false;
   readCommitted = false;
   /** Node id of the follower that fetches; -1 for a consumer. */

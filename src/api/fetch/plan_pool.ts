@@ -11,6 +11,11 @@ export class PlanPool {
   /** The same for `freeBytes`. */
   #freeBytes = 0;
 
+  /** True if a fetch that may not wait for records must not wait for an owner or the disk either. */
+  get isExhausted(): boolean {
+    return this.#bytes > OVERDRAFT * BYTES_MAX;
+  }
+
   take(): FetchPlan {
     return this.#idle.pop() ?? this.#create();
   }
@@ -53,3 +58,5 @@ const PARTITION_BYTES = 256;
 const FREE_BYTES = 64 * 1024;
 const CROWDED_FREE_BYTES = 4096;
 const BYTES_MAX = 256 * 1024 * 1024;
+/** Parked fetches can take all of `BYTES_MAX`. That alone must not keep records from others. */
+const OVERDRAFT = 1.5;

@@ -1,6 +1,8 @@
 import { deepEqual, equal, notEqual, ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import { PlanPool } from '../../../src/api/fetch/plan_pool.ts';
+import { ErrorCode } from '../../../src/protocol/errors.ts';
+import { FetchMachine, slotOf, told } from './fetch_machine.ts';
 
 const MIB = 1024 * 1024;
 
@@ -26,6 +28,26 @@ test('a plan that has grown counts while a small fetch uses it, and makes space 
   const next = pool.take();
   pool.give(grown);
   ok(pool.hold(next, 100 * MIB));
+});
+
+test('far beyond the memory for plans, a fetch waits neither for an owner nor for the disk', (t) => {
+  const pool = new PlanPool();
+  deepEqual([pool.hold(pool.take(), 300 * MIB), pool.isExhausted], [false, false]);
+  deepEqual([pool.hold(pool.take(), 100 * MIB), pool.isExhausted], [false, true]);
+  t.mock.method(PlanPool.prototype, 'hold', () => false);
+  t.mock.getter(PlanPool.prototype, 'isExhausted', () => true);
+  const machine = new FetchMachine(17);
+  const row = machine.shard.memory.table.row(slotOf(1, 0));
+  row.leaderEpoch = 5;
+  row.owner = 2;
+  row.publish();
+  machine.reader.readsLater = true;
+  machine.shard.moveWatermark(slotOf(0, 0), 1);
+  const asked = [-1, 2].map((lastFetchedEpoch, topic) => ({ topic, partition: 0, fetchOffset: 0, lastFetchedEpoch }));
+  deepEqual(told(machine.fetch({ id: 0, epoch: -1 }, asked)!), [
+    ['0/0', ErrorCode.NONE, 1, 0],
+    ['1/0', ErrorCode.NOT_LEADER_OR_FOLLOWER, -1, 0],
+  ]);
 });
 
 test('thousands of fetches of medium size do not all wait, but a tiny one does', () => {
