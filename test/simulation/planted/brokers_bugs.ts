@@ -32,7 +32,7 @@ export const brokersBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  brokersBug('leaders-not-elected', 1, 'a broker that returns does not lead its partitions again', /I17/, () => {
+  brokersBug('leaders-not-elected', 2, 'a broker that returns does not lead its partitions again', /I17/, () => {
     const restore = [
       replaceMethod(Registration.prototype, 'electMissingLeaders', () => () => []),
       replaceMethod(
@@ -56,7 +56,7 @@ export const brokersBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  brokersBug('replica-placed-twice', 1, 'a start does not find the logs, and places them again', /I1|I2|I3|I4/, () =>
+  brokersBug('replica-placed-twice', 2, 'a start does not find the logs, and places them again', /I1|I2|I3|I4/, () =>
     replaceMethod(FoundLogs.prototype, 'take', () => () => null),
   ),
   brokersBug('duplicates-appended', 11, 'a repeated batch is appended again', /I6/, () =>
@@ -85,7 +85,7 @@ export const brokersBugs: readonly PlantedBug[] = [
   ),
   brokersBug(
     'dead-process-taken-for-alive',
-    1,
+    8,
     'a broker cannot register again after its process was killed',
     /I17/,
     () => replaceMethod(BrokerSessions.prototype, 'isAlive', () => () => true),

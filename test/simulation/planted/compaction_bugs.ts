@@ -39,7 +39,7 @@ export const compactionBugs: readonly PlantedBug[] = [
   compactionBug('marker-dropped', 32, 'a marker goes before the batches of its transaction', /I7|I6/, () =>
     replaceMethod(TransactionFates.prototype, 'passedMarker', () => () => true),
   ),
-  compactionBug('aborted-records-count', 25, 'an aborted record replaces an older one', /I12/, () =>
+  compactionBug('aborted-records-count', 0, 'an aborted record replaces an older one', /I12/, () =>
     replaceMethod(TransactionFates.prototype, 'abortedAt', () => () => null),
   ),
   compactionBug('open-transactions-compacted', 10, 'records above the last stable offset are compacted', /I12/, () => {
@@ -49,7 +49,7 @@ export const compactionBugs: readonly PlantedBug[] = [
   }),
   compactionBug(
     'compacted-segment-not-synced',
-    0,
+    18,
     'old segments are replaced by one that is not synced',
     /I12|I19|I1 /,
     () =>
