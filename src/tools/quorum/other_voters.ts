@@ -4,7 +4,7 @@ import { explain, speaksTls } from '../common/first_contact.ts';
 import { askQuorum, interview } from './quorum_question.ts';
 
 /** What a command without a login can learn from the other voters. */
-export interface OtherVoters {
+interface OtherVoters {
   readonly clusterId?: string | null;
   readonly leaderId?: number;
   /** The address of a voter that runs, but does not say who leads, for example because it needs TLS or a login. */
