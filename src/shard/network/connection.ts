@@ -12,7 +12,7 @@ import { FrameReceiver, type FrameSink } from './frame_receiver.ts';
 import type { ResponsePart } from './piece.ts';
 import type { SendBuffer } from './send_buffers.ts';
 import { WriteMajority } from './write_majority.ts';
-import { ReadPositions } from './read_positions.ts';
+import { ReadPositions, type PositionBudget } from './read_positions.ts';
 
 /**
  * One connection: cuts bytes into frames, queues them, begins requests in order and sends responses in order.
@@ -35,7 +35,7 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
   readonly socket: Socket;
   readonly claim: ConnectionClaim;
   readonly frames = new FrameQueue();
-  readonly readPositions = new ReadPositions();
+  readonly readPositions: ReadPositions;
   /** To which shard the connection writes most. */
   readonly majority = new WriteMajority();
   /** How often the connection has moved between shards. */
@@ -120,6 +120,7 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
     this.session = new Session(ANONYMOUS, socket.remoteAddress);
     this.socket = socket;
     this.claim = claim;
+    this.readPositions = new ReadPositions(owner.positionBudget);
     this.#owner = owner;
     this.lastActivityMs = nowMs;
     this.moves = moves;
@@ -345,6 +346,7 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
 /** What a connection needs of its shard's `Connections`. */
 interface ConnectionOwner {
   readonly arena: Arena;
+  readonly positionBudget: PositionBudget;
   readonly admission: FrameAdmission;
   readonly frameBytesMax: number;
   nowMs(): number;

@@ -9,6 +9,7 @@ import type { LoggedIn } from '../../security/sasl/server_login.ts';
 import type { Arena } from '../../shared-memory/arena.ts';
 import type { ConnectionClaim } from '../../shared-memory/connection_limits.ts';
 import { counter, type CounterBlock } from '../../shared-memory/counters.ts';
+import { PositionBudget } from './read_positions.ts';
 import { releaseRanges, type Responses } from './responses.ts';
 import type { CertificateLogins } from './certificate_logins.ts';
 import { Connection, PAUSED_FOR_ARENA, PAUSED_FOR_QUEUE, PAUSED_FOR_STOP, PAUSED_FOR_THROTTLE } from './connection.ts';
@@ -46,6 +47,7 @@ export interface ConnectionsHost {
  */
 export class Connections {
   readonly arena: Arena;
+  readonly positionBudget = new PositionBudget();
   readonly admission: FrameAdmission;
   readonly frameBytesMax: number;
   readonly #clock: Clock;
@@ -145,6 +147,7 @@ export class Connections {
   handedOver(connection: Connection): void {
     connection.isOpen = false;
     this.#open.delete(connection.id);
+    connection.readPositions.clear();
     this.#counters.add(counter.connectionsHandedOver, 1);
   }
 
@@ -335,6 +338,7 @@ export class Connections {
     if (tlsFailure !== undefined) this.#host.certificates.failed(connection, tlsFailure);
     connection.isOpen = false;
     if (!this.#open.delete(connection.id)) return;
+    connection.readPositions.clear();
     this.#logins.leave(connection);
     connection.releaseFrames();
     releaseRanges(connection.unsent);

@@ -6,6 +6,11 @@ import { ReadPosition } from '../../log/read_position.ts';
  */
 export class ReadPositions {
   readonly #bySlot = new Map<number, ReadPosition[]>();
+  readonly #budget: PositionBudget;
+
+  constructor(budget: PositionBudget) {
+    this.#budget = budget;
+  }
 
   /**
    * Returns the position for this offset in the row's log. If there is none, returns one that may be overwritten.
@@ -17,6 +22,7 @@ export class ReadPositions {
     let positions = this.#bySlot.get(slot);
     if (positions === undefined) {
       if (this.#bySlot.size >= PARTITIONS_MAX) this.#bySlot.delete(this.#bySlot.keys().next().value!);
+      else this.#countPartition();
       positions = [];
       this.#bySlot.set(slot, positions);
     }
@@ -36,6 +42,27 @@ export class ReadPositions {
     positions.push(free);
     return free;
   }
+
+  /** Forgets all positions. Later reads look their offsets up. */
+  clear(): void {
+    this.#budget.freePartitions += this.#bySlot.size;
+    this.#budget.holders.delete(this);
+    this.#bySlot.clear();
+  }
+
+  #countPartition(): void {
+    const budget = this.#budget;
+    if (budget.freePartitions === 0) budget.holders.values().next().value!.clear();
+    budget.freePartitions--;
+    budget.holders.add(this);
+  }
+}
+
+/** Limits the positions of all connections of a shard. When it is used up, the oldest holder loses its positions. */
+export class PositionBudget {
+  /** Each takes 300 to 600 bytes. */
+  freePartitions = 256 * 1024;
+  readonly holders = new Set<ReadPositions>();
 }
 
 const PARTITIONS_MAX = 4096;
