@@ -299,6 +299,7 @@ export class FetchHandler implements ApiHandler {
     planned.idWords.set(topic.idWords);
     planned.topic = topic.image;
     planned.nameBytes = topic.nameBytes;
+    plan.sessionNameBytes += topic.nameBytes.length;
     planned.missing = topic.missing;
     if (host.authorizer.isEnabled) hideIfDenied(planned, plan, request, host);
     return planned;
@@ -337,6 +338,7 @@ export class FetchHandler implements ApiHandler {
         this.#planTopic(request, plan, topic, session, host).missing === ErrorCode.TOPIC_AUTHORIZATION_FAILED;
       this.#planPartition(plan, partition, isDenied ? -1 : slot);
       host.park(request, plan.partitionCount - 1);
+      if (!this.#plans.hold(plan)) host.expireAt(request, host.nowMs);
     }
   }
 
@@ -548,7 +550,7 @@ export class FetchHandler implements ApiHandler {
 function checkAgain(plan: FetchPlan, request: Request, host: ApiHost): void {
   for (let at = 0; at < plan.partitionCount; at++) if (isDeleted(plan, at, host)) plan.slot[at] = -1;
   if (host.authorizer.isEnabled) hideNewlyDenied(plan, request, host);
-  if (host.nowMs >= (request.origin.login?.loggedIn?.expiresMs ?? Infinity)) plan.isWithheld = true;
+  plan.wasDelayed = true;
   if (plan.session !== null && (plan.session.hasEnded || plan.session.epoch !== plan.epochAfter)) plan.maxWaitMs = 0;
 }
 

@@ -35,6 +35,12 @@ export function hideNewlyDenied(plan: FetchPlan, request: Request, host: ApiHost
   return hasHidden;
 }
 
+/** Whether the client may still read a partition of the plan. */
+export function mayStillRead(plan: FetchPlan, at: number, request: Request, host: ApiHost): boolean {
+  if (host.nowMs >= (request.origin.login?.loggedIn?.expiresMs ?? Infinity)) return false;
+  return !host.authorizer.isEnabled || mayFetch(plan.topics[plan.topicOf[at]!]!, plan.replicaId, request, host);
+}
+
 function mayFetch(
   { topic, nameBytes, missing }: TopicPlan,
   replicaId: number,

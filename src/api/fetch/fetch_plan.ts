@@ -19,13 +19,15 @@ export class FetchPlan {
   /** What `PlanPool` has counted for it. Outlasts `reset`, as the arrays do. */
   countedBytes = 0;
   /** What `PlanPool` lets it take without counting. */
-  freeBytes = 0;
+  exemptBytes = 0;
   version = 0;
   maxWaitMs = 0;
   minBytes = 0;
   maxBytes = 0;
-  /** True if the response must have no records, because of a quota, an expired login or a lack of memory. */
+  /** True if the response must have no records, because of a quota or a lack of memory. */
   isWithheld = false;
+  /** True after a wait for an owner or the disk. No deadline ends such a wait, so it can outlast a right or a login. */
+  wasDelayed = false;
   readCommitted = false;
   /** Node id of the follower that fetches; -1 for a consumer. */
   replicaId = -1;
@@ -42,6 +44,8 @@ export class FetchPlan {
 
   topicCount = 0;
   topics: TopicPlan[] = [];
+  /** Length of the topic names that come from the session. The plan keeps them even if the session ends. */
+  sessionNameBytes = 0;
 
   partitionCount = 0;
   /** Index into `topics` for each partition, in request order. */
@@ -98,6 +102,7 @@ export class FetchPlan {
 
   reset(): void {
     this.isWithheld = false;
+    this.wasDelayed = false;
     this.session = null;
     if (this.aborted.size > 0) this.aborted.clear();
     if (this.epochEnds.size > 0) this.epochEnds.clear();
@@ -106,6 +111,7 @@ export class FetchPlan {
     this.members.length = 0;
     for (let at = 0; at < this.topicCount; at++) this.topics[at]!.nameBytes = NO_BYTES;
     this.topicCount = 0;
+    this.sessionNameBytes = 0;
     this.partitionCount = 0;
     this.isParked = false;
     this.isReported = false;

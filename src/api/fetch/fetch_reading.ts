@@ -4,6 +4,7 @@ import type { AbortedTransaction } from '../../log/transaction_index.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
 import { sizeOf } from '../../protocol/record_batch.ts';
 import type { RowSnapshot } from '../../shared-memory/partition_table.ts';
+import { mayStillRead } from './fetch_permissions.ts';
 import { COMPARING_TOOL, type FetchPlan } from './fetch_plan.ts';
 import { avoidsEmptyBatches, dropEmptyBatches, inOrderOfBatches, needsOrder, skipsBatches } from './client_needs.ts';
 import type { ApiHost } from '../host.ts';
@@ -48,6 +49,8 @@ export class FetchReading {
     while (plan.cursor < plan.partitionCount) {
       const at = plan.cursor;
       if (plan.available[at]! > 0 && (plan.bytesLeft > 0 || plan.isFirst)) {
+        // The next fetch tells the client why.
+        if (plan.wasDelayed && !mayStillRead(plan, at, request, host)) break;
         if (!this.#read(request, plan, at, host)) return;
       }
       plan.cursor++;
@@ -116,6 +119,7 @@ export class FetchReading {
   #continue(request: Request, plan: FetchPlan, cursor: number, status: ReadStatus, host: ApiHost): void {
     request.parts--;
     if (request.isAbandoned) return host.returned(request);
+    plan.wasDelayed = true;
     plan.cursor = cursor;
     if (status !== 'found' && status !== 'later') {
       this.#readFailed(plan, cursor, status, host.reader.failure);

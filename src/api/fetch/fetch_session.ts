@@ -169,6 +169,9 @@ export class FetchSession {
     this.bytes -= PARTITION_BYTES;
     this.wake(partition);
     this.#unlink(partition);
+    // A fetch that still refers to it must not keep a chain of former neighbours in memory.
+    partition.previous = null;
+    partition.next = null;
   }
 
   /** Takes the partition out of the reading order until `wake`. */
@@ -188,14 +191,14 @@ export class FetchSession {
     this.#append(partition);
   }
 
-  /** Wakes all partitions, because the session ends and nobody may find it any more. */
+  /** Lets go of all partitions. A fetch that is under way keeps the session in memory, but only its own partitions count. */
   end(): void {
     this.hasEnded = true;
     this.onEnd?.();
-    if (this.idleCount === 0) return;
-    for (const { partitions } of this.#topics.values()) {
-      for (const partition of partitions.values()) this.wake(partition);
+    for (const topic of this.#topics.values()) {
+      for (const partitionIndex of topic.partitions.keys()) this.forget(topic, partitionIndex);
     }
+    this.#topics.clear();
   }
 
   /** Removes the topic if it has no partitions. */

@@ -8,8 +8,8 @@ export class PlanPool {
   readonly #idle: FetchPlan[] = [];
   /** The sum of `countedBytes` over all plans, idle or not. */
   #bytes = 0;
-  /** The same for `freeBytes`. */
-  #freeBytes = 0;
+  /** The same for `exemptBytes`. */
+  #exemptBytes = 0;
 
   /** True if a fetch that may not wait for records must not wait for an owner or the disk either. */
   get isExhausted(): boolean {
@@ -20,9 +20,11 @@ export class PlanPool {
     return this.#idle.pop() ?? this.#create();
   }
 
-  /** Counts a plan that was filled from a request of this size. Returns whether its fetch may wait. */
-  hold(plan: FetchPlan, requestBytes: number): boolean {
-    const bytes = requestBytes + plan.topicCount * TOPIC_BYTES + plan.partitionCount * PARTITION_BYTES - plan.freeBytes;
+  /** Counts a plan that was filled from a request of this size, or has grown since. Returns whether its fetch may wait. */
+  hold(plan: FetchPlan, requestBytes = 0): boolean {
+    // A session has each name as bytes and as a key.
+    const textBytes = requestBytes + 2 * plan.sessionNameBytes;
+    const bytes = textBytes + plan.topicCount * TOPIC_BYTES + plan.partitionCount * PARTITION_BYTES - plan.exemptBytes;
     if (bytes > plan.countedBytes) {
       this.#bytes += bytes - plan.countedBytes;
       plan.countedBytes = bytes;
@@ -40,14 +42,14 @@ export class PlanPool {
 
   #create(): FetchPlan {
     const plan = new FetchPlan();
-    plan.freeBytes = this.#freeBytes < BYTES_MAX ? FREE_BYTES : CROWDED_FREE_BYTES;
-    this.#freeBytes += plan.freeBytes;
+    plan.exemptBytes = this.#exemptBytes < BYTES_MAX ? EXEMPT_BYTES : CROWDED_EXEMPT_BYTES;
+    this.#exemptBytes += plan.exemptBytes;
     return plan;
   }
 
   #drop(plan: FetchPlan): void {
     this.#bytes -= plan.countedBytes;
-    this.#freeBytes -= plan.freeBytes;
+    this.#exemptBytes -= plan.exemptBytes;
   }
 }
 
@@ -55,8 +57,8 @@ export class PlanPool {
 const TOPIC_BYTES = 512;
 const PARTITION_BYTES = 256;
 /** A fetch of up to about 200 partitions may wait whatever large ones do. Beside thousands of others, it may have about ten. */
-const FREE_BYTES = 64 * 1024;
-const CROWDED_FREE_BYTES = 4096;
+const EXEMPT_BYTES = 64 * 1024;
+const CROWDED_EXEMPT_BYTES = 4096;
 const BYTES_MAX = 256 * 1024 * 1024;
 /** Parked fetches can take all of `BYTES_MAX`. That alone must not keep records from others. */
 const OVERDRAFT = 1.5;

@@ -78,6 +78,26 @@ test('a fetch gets no records if its right or its login ends while an owner is a
   }
 });
 
+test('a fetch reads no further if its right or its login ends while it waits for the disk', () => {
+  for (const isExpired of [false, true]) {
+    const denied = new Set<string>();
+    const machine = machineWith(17, denied);
+    const { shard, reader } = machine;
+    for (const topic of [0, 1]) shard.moveWatermark(slotOf(topic, 0), 1);
+    reader.readsLater = true;
+    equal(machine.fetch(NEW_SESSION, BOTH), null);
+    if (isExpired) Object.assign(machine.socket.events as Connection, { login: { loggedIn: { expiresMs: 0 } } });
+    else denied.add(TOPICS[1]!);
+    reader.readsLater = false;
+    reader.later.shift()!();
+    shard.settle();
+    deepEqual(told(machine.takeResponse()!), [
+      ['0/0', 0, 1, BATCH_BYTES],
+      ['1/0', 0, 1, 0],
+    ]);
+  }
+});
+
 test('another principal can neither use nor close a session', () => {
   const machine = machineWith(17, new Set());
   const { sessionId: id } = machine.fetch(NEW_SESSION, BOTH)!;

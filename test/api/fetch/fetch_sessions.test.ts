@@ -22,6 +22,15 @@ function make(cache: FetchSessions, size: number, nowMs: number, isPrivileged = 
 const touch = (cache: FetchSessions, session: FetchSession, nowMs: number): void =>
   void cache.update(session, nowMs, () => {});
 
+test('a partition of an ended session keeps no other one in memory', () => {
+  const cache = cacheOf(1);
+  const session = make(cache, 3, 0)!;
+  const kept = session.first!.next!;
+  cache.remove(session.id);
+  assert.deepEqual([kept.previous, kept.next, kept.topic.partitions.size, session.first], [null, null, 0, null]);
+  assert.notEqual(session.topicOfId(1, 2, 3, 4), kept.topic);
+});
+
 test('the shards together have all slots of the node, and no id belongs to two shards', () => {
   for (const shards of [1, 2, 3, 7]) {
     const shares = Array.from({ length: shards }, (_, shard) => shareOfShard(1000, shards, shard));

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { FetchSession, type SessionPartition } from '../../../src/api/fetch/fetch_session.ts';
 import { IdlePartitions } from '../../../src/api/fetch/idle_partitions.ts';
+import { PlanPool } from '../../../src/api/fetch/plan_pool.ts';
 import { ErrorCode } from '../../../src/protocol/errors.ts';
 import { BATCH_BYTES, FetchMachine, PARTITIONS, slotOf, told, TOPICS, type Asked } from './fetch_machine.ts';
 
@@ -49,6 +50,15 @@ test('a change that is no news for the client leaves a partition idle, and the n
   shard.moveWatermark(slotOf(0, 1), 1);
   shard.settle();
   assert.deepEqual(told(machine.takeResponse()!), [['0/1', 0, 1, BATCH_BYTES]]);
+});
+
+test('a fetch stops waiting when there is no memory for a partition that has woken up', (t) => {
+  const machine = new FetchMachine(17);
+  assert.equal(machine.fetch(idleSession(machine), [], [], { ...WAITING, minBytes: 10 * BATCH_BYTES }), null);
+  t.mock.method(PlanPool.prototype, 'hold', () => false);
+  machine.shard.moveWatermark(slotOf(1, 2), 1);
+  machine.shard.settle();
+  assert.deepEqual(told(machine.takeResponse()!), [['1/2', 0, 1, BATCH_BYTES]]);
 });
 
 test('a fetch that waits for idle partitions is answered when one of them changes, and only then', () => {
