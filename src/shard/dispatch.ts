@@ -110,7 +110,9 @@ export class Dispatcher {
   forget(connection: Connection): void {
     this.#withoutCredit.delete(connection);
     this.#withoutSpace.delete(connection);
-    for (const waiting of this.#withoutRoom.values()) waiting.delete(connection);
+    for (const [limit, waiting] of this.#withoutRoom) {
+      if (waiting.delete(connection) && waiting.size === 0) this.#nobodyWaitsFor(limit);
+    }
   }
 
   #resumeWithMemory(): void {
@@ -123,8 +125,13 @@ export class Dispatcher {
         waiting.delete(connection);
         this.#runWithShare(connection);
       }
-      if (waiting.size === 0) this.#withoutRoom.delete(limit);
+      if (waiting.size === 0) this.#nobodyWaitsFor(limit);
     }
+  }
+
+  #nobodyWaitsFor(limit: Limit): void {
+    this.#withoutRoom.delete(limit);
+    if (this.#withoutRoom.size === 0) this.#requests.stalls.clear(ROOM_STALL);
   }
 
   readonly #runWithShare = (connection: Connection): void => {
@@ -200,6 +207,7 @@ export class Dispatcher {
 
   #waitsFor(limit: Limit, connection: Connection): boolean {
     if (this.#hasRoom(limit)) return false;
+    if (this.#withoutRoom.size === 0) this.#requests.stalls.report(ROOM_STALL, LACKS_ROOM);
     this.#withoutRoom.set(limit, (this.#withoutRoom.get(limit) ?? new Set<Connection>()).add(connection));
     connection.lacksRoomSinceMs = Math.min(connection.lacksRoomSinceMs, this.#requests.nowMs);
     return true;
@@ -322,6 +330,9 @@ function describeEarlyRequest({ name }: ApiEntry, principal: string): string {
   return `${name} as ${principal} before this node has loaded the ACLs; if the sender is a controller, add it to super.users`;
 }
 
+const ROOM_STALL = 'room for requests';
+const LACKS_ROOM =
+  'new requests wait, because too many earlier ones are unanswered; look for a slow or unreachable node, or for a client that sends too many';
 const REQUESTS_A_TURN = 256;
 /** Requests that the receiving shard does not keep as objects, or that have a limit of their own. */
 const NOT_COUNTED: ReadonlySet<number> = new Set([

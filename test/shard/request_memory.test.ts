@@ -174,6 +174,21 @@ test('a connection that closes while it waits for memory is forgotten', (t) => {
   equal(looks.mock.callCount(), 0);
 });
 
+test('a wait for memory is a stall until its request begins or its connection closes', (t) => {
+  for (const isClosed of [false, true]) {
+    const shard = new SmallShard();
+    const calls = [t.mock.method(shard.requests.stalls, 'report'), t.mock.method(shard.requests.stalls, 'clear')];
+    const counts = (): number[] => calls.map(({ mock }) => mock.callCount());
+    shard.heapOfLarge.freeBytes = -1;
+    send(shard, describeConfigs(200));
+    deepEqual(counts(), [1, 0]);
+    if (isClosed) shard.connections.byId(1)!.closed('ECONNRESET');
+    else shard.heapOfLarge.freeBytes = 0;
+    shard.turn();
+    deepEqual(counts(), [1, 1]);
+  }
+});
+
 test('a request that has waited for memory begins before a new one', () => {
   const shard = new SmallShard();
   shard.heapOfLarge.freeBytes = -1;

@@ -245,7 +245,7 @@ export class SmallShard implements ChannelHandler {
       clock,
       kernels: simKernels,
       log,
-      stalls: { report: () => {}, show: () => {} },
+      stalls: { report: () => {}, show: () => {}, clear: () => {} },
       node: {
         ...nodeView,
         activeController: () => overrides.activeController ?? 1,
