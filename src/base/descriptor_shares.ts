@@ -36,6 +36,11 @@ export function descriptorsForHttp(descriptorsMax: number): number {
   return Math.max(2, Math.floor(descriptorsMax / 32));
 }
 
+/** Returns how many descriptors may be in use before the API opens no more connections. It still works on a crowded node. */
+export function descriptorsForApi(descriptorsMax: number): number {
+  return descriptorsMax - Math.min(descriptorsMax / 8, KEPT_FOR_SEGMENTS_MAX) / 2;
+}
+
 const KEPT_MAX = 2048;
 /** Enough for the node's own files and a few clients. */
 const KEPT_MIN = 64;

@@ -1,6 +1,8 @@
 import { ClusterClient } from '../../admin/cluster_client.ts';
+import { descriptorsForApi } from '../../base/descriptor_shares.ts';
 import { protocolOf, type Link } from '../../client/link.ts';
 import { addressText, isEveryAddress } from '../../config/address.ts';
+import { descriptorLimit } from '../../platform/network/descriptors.ts';
 import { createNetwork } from '../../platform/network/network.ts';
 import type { Timer } from '../../port/clock.ts';
 import type { Network } from '../../port/network.ts';
@@ -40,7 +42,7 @@ export class ClusterClients {
     this.#host = host;
     this.#node = node;
     this.#links = new BrokerLinks(host, node);
-    this.#network = withShortcut(createNetwork(), node);
+    this.#network = withShortcut(createNetwork({ descriptorsInUseMax: descriptorsForApi(descriptorLimit()) }), node);
   }
 
   /** Returns a new client with the identity of the node. */

@@ -1,9 +1,11 @@
 import type { Socket } from 'node:net';
 
-import { descriptorsForHttp } from '../../base/descriptor_shares.ts';
+import { descriptorsForHttp, descriptorsForPartitions } from '../../base/descriptor_shares.ts';
 import type { Clock, Timer } from '../../port/clock.ts';
 
 export const CONNECTIONS_MAX = 128;
+/** Connections that may have a descriptor of the node's reserve: enough for two probes and a scraper. */
+const IN_RESERVE_MAX = 3;
 /** For the TLS handshake and the first request together. */
 export const FIRST_REQUEST_MS_MAX = 10_000;
 /** Until the next request is complete. Prometheus scrapes once a minute by default, and keeps its connection. */
@@ -26,34 +28,42 @@ export class Connections {
   readonly drops = new Map<DropReason, number>();
   readonly #clock: Pick<Clock, 'schedule'>;
   readonly #openMax: number;
+  readonly #firstReserved: number;
   /** Oldest first. */
   readonly #open = new Set<Connection>();
+  readonly #inReserve = new Set<Connection>();
 
   /** @param descriptorsMax the process's limit of open files */
   constructor(clock: Pick<Clock, 'schedule'>, descriptorsMax: number) {
     this.#clock = clock;
     this.#openMax = Math.min(CONNECTIONS_MAX, descriptorsForHttp(descriptorsMax));
+    this.#firstReserved = descriptorsForPartitions(descriptorsMax);
   }
 
   get size(): number {
     return this.#open.size;
   }
 
-  add(socket: Closable, address: string): Connection {
-    if (this.#open.size >= this.#openMax) this.#leastDeserving().close('crowded');
+  /** @param descriptor that of the socket, or −1 if it is unknown */
+  add(socket: Closable, address: string, descriptor: number): Connection {
+    const isInReserve = descriptor >= this.#firstReserved;
+    if (isInReserve && this.#inReserve.size >= IN_RESERVE_MAX) leastDeserving(this.#inReserve).close('crowded');
+    if (this.#open.size >= this.#openMax) leastDeserving(this.#open).close('crowded');
     const connection = new Connection(socket, address, this.#clock, (reason) => {
       this.#open.delete(connection);
+      this.#inReserve.delete(connection);
       if (reason !== null) this.drops.set(reason, (this.drops.get(reason) ?? 0) + 1);
     });
     this.#open.add(connection);
+    if (isInReserve) this.#inReserve.add(connection);
     return connection;
   }
+}
 
-  #leastDeserving(): Connection {
-    const byAddress = [...Map.groupBy(this.#open, ({ address }) => address).values()];
-    const most = byAddress.reduce((one, other) => (other.length > one.length ? other : one));
-    return most.find(({ isAnswering }) => !isAnswering) ?? most[0]!;
-  }
+function leastDeserving(connections: Iterable<Connection>): Connection {
+  const byAddress = [...Map.groupBy(connections, ({ address }) => address).values()];
+  const most = byAddress.reduce((one, other) => (other.length > one.length ? other : one));
+  return most.find(({ isAnswering }) => !isAnswering) ?? most[0]!;
 }
 
 /** One client. It always has a deadline, which no trickle of bytes extends. */

@@ -5,6 +5,7 @@ import { createServer, type AddressInfo, type Socket } from 'node:net';
 import type { HttpConfig } from '../../config/http_config.ts';
 import { addressesOf, listenAddressOf, withoutMapping } from '../../platform/host_addresses.ts';
 import { bindAtOnce } from '../../platform/network/bound_socket.ts';
+import { descriptorOf } from '../../platform/network/descriptors.ts';
 import type { ReloadingContext } from '../../platform/tls/reloading.ts';
 import { isError, messageOf } from '../../platform/thrown_values.ts';
 import type { Log } from '../../port/log.ts';
@@ -41,7 +42,7 @@ export async function listen(options: ListenerOptions): Promise<Listening> {
   const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
     socket.on('error', () => {});
     if (socket.remoteAddress === undefined) return void socket.destroy();
-    const connection = connections.add(socket, withoutMapping(socket.remoteAddress));
+    const connection = connections.add(socket, withoutMapping(socket.remoteAddress), descriptorOf(socket));
     const serve = (stream: Socket): void => {
       known.set(stream, connection);
       parser.emit('connection', stream.setMaxListeners(0));

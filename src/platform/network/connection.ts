@@ -22,6 +22,7 @@ export interface ConnectionTools extends SocketPaths {
   readonly foreign: ForeignFunctions | null;
   /** Resolves the host of an outgoing connection. Node does that if this is undefined. */
   readonly lookup: net.LookupFunction | undefined;
+  readonly descriptorsInUseMax?: number | undefined;
 }
 
 /**
@@ -249,7 +250,11 @@ export class Connection implements Socket {
 }
 
 /** Begins to connect. Any failure comes as an error of the stream. */
-export function connectStream(stream: net.Socket, host: string, port: number, { lookup }: ConnectionTools): void {
+export function connectStream(stream: net.Socket, host: string, port: number, tools: ConnectionTools): void {
+  const { lookup, descriptorsInUseMax = Infinity } = tools;
+  if (descriptorsInUseMax < Infinity && lowestFreeDescriptor() >= descriptorsInUseMax) {
+    return void stream.destroy(Object.assign(new Error('too many open files'), { code: 'EMFILE' }));
+  }
   stream.setNoDelay(true).setKeepAlive(true);
   try {
     stream.connect({ host, port, lookup });

@@ -34,6 +34,8 @@ export interface NetworkOptions {
   readonly log?: Log | null;
   /** Whether connections try the addresses of a host name in the resolver's order, instead of a random one. */
   readonly keepsAddressOrder?: boolean;
+  /** While this many descriptors are in use, `connect` fails with EMFILE. */
+  readonly descriptorsInUseMax?: number;
   /** Without these two, the network uses only Node's public interface. */
   readonly socketPaths?: SocketPaths;
   readonly foreignFunctions?: ForeignFunctions | null;
@@ -45,7 +47,8 @@ export function createNetwork(options: NetworkOptions = {}): Network {
   const foreign = hasDescriptors ? (options.foreignFunctions ?? null) : null;
   const count = options.countSystemCall ?? countNothing;
   const lookup = options.keepsAddressOrder === true ? undefined : lookupForConnection;
-  const tools: ConnectionTools = { readsInPlace, hasDescriptors, foreign, count, lookup };
+  const { descriptorsInUseMax } = options;
+  const tools: ConnectionTools = { readsInPlace, hasDescriptors, foreign, count, lookup, descriptorsInUseMax };
   const contexts = new TlsContexts(options.log ?? null);
   const handshakes = new HandshakeQueue(foreign);
   return {

@@ -8,8 +8,8 @@ function setUp(descriptorsMax = Infinity) {
   const clock = new ManualClock();
   const connections = new Connections(clock, descriptorsMax);
   const closed: string[] = [];
-  const add = (address: string, name = address) =>
-    connections.add({ destroy: () => closed.push(name) as never, once() {} }, address);
+  const add = (address: string, name = address, descriptor = -1) =>
+    connections.add({ destroy: () => closed.push(name) as never, once() {} }, address, descriptor);
   return { clock, connections, closed, add };
 }
 
@@ -46,4 +46,11 @@ test('connections take at most a quarter of the descriptors that are kept for ne
     for (let at = 0; at < CONNECTIONS_MAX; at++) add('crowd');
     equal(4 * connections.size, descriptorsMax - descriptorsForConnections(descriptorsMax));
   }
+});
+
+test("only three connections keep descriptors of the node's reserve", () => {
+  const { closed, add } = setUp(1024);
+  add('crowd', 'early', 991);
+  for (let descriptor = 992; descriptor < 997; descriptor++) add('crowd', String(descriptor), descriptor);
+  deepEqual(closed, ['992', '993']);
 });
