@@ -114,3 +114,8 @@ function parseServers(text: string): readonly Address[] | string {
   }
   return addresses.length > 0 ? addresses : 'must contain at least one host:port';
 }
+
+/** Returns the settings of a client that has neither TLS nor a login. */
+export function plainSettings(servers: ClientSettings['servers'], requestTimeoutMs: number): ClientSettings {
+  return { servers, link: PLAIN_LINK, clientId: 'millrace', requestTimeoutMs };
+}

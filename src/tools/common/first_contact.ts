@@ -5,13 +5,12 @@ import type { PeerFailure } from '../../client/peer_request.ts';
 import { HANDSHAKE } from '../../client/sasl_login.ts';
 import type { ServedVersions } from '../../client/served_versions.ts';
 import { addressText, type Address } from '../../config/address.ts';
-import { readTlsSettings } from '../../config/tls_config.ts';
-import type { TlsSettings } from '../../port/tls.ts';
 import { ApiKey } from '../../protocol/api_keys.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
 import type { MetadataResponse } from '../../protocol/schema/03_metadata.ts';
 import { securityProtocolWith } from '../../protocol/security_protocols.ts';
 import { CLOSED, noResponseOf, REFUSED } from './no_response.ts';
+import { speaksTls } from './tls_probe.ts';
 
 export const WHERE_TO_SET = 'with -X, in a profile or in the file of --command-config';
 const NEEDS_TLS = `needs TLS: set security.protocol to SSL or SASL_SSL ${WHERE_TO_SET}`;
@@ -36,7 +35,7 @@ export async function makeContact(cluster: ClusterClient): Promise<MetadataRespo
 
 async function withAdvice(message: string, options: ClusterOptions): Promise<string> {
   const closing = options.servers.find((server) => message.includes(`${addressText(server)} ${CLOSED.bareReason}`));
-  if (closing && options.link.tls === null && (await speaksTls(options, closing))) {
+  if (closing && options.link.tls === null && (await speaksTls(closing, options.requestTimeoutMs))) {
     return `${addressText(closing)} ${NEEDS_TLS}`;
   }
   return message.endsWith(REFUSED.reason)
@@ -59,13 +58,6 @@ export async function greet(
     if (failure === undefined) throw error;
     return failure;
   }
-}
-
-/** Whether a server answers in TLS, trusted or not. Such a listener may drop a client without TLS without an alert. */
-export async function speaksTls(options: ClusterOptions, address: Address): Promise<boolean> {
-  const answer = await greet(options, address, readTlsSettings(() => undefined, 'client') as TlsSettings);
-  // With TLS 1.2, a server that requires a client certificate sends an alert before its own certificate is checked.
-  return typeof answer === 'string' || /certificate|alert/.test(answer.why);
 }
 
 function isController(versions: ServedVersions): boolean {

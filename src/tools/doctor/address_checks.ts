@@ -4,7 +4,8 @@ import { countText, durationText } from '../../base/figures.ts';
 import type { Link } from '../../client/link.ts';
 import { addressText, hostKind, type Address } from '../../config/address.ts';
 import { securityProtocolWith } from '../../protocol/security_protocols.ts';
-import { greet, missingLogin, speaksTls, WHERE_TO_SET } from '../common/first_contact.ts';
+import { greet, missingLogin, WHERE_TO_SET } from '../common/first_contact.ts';
+import { speaksTls } from '../common/tls_probe.ts';
 import { failed, hasFailed, passed, type Check } from './check.ts';
 
 export interface Visit {
@@ -80,7 +81,7 @@ async function checkGreeting({ options, address, server, source }: Target): Prom
     if (answer === 'broker') return [secured, passed('protocol', 'a broker answers')];
     return [secured, failed('protocol', `${server} is the port of a controller`, `${toListener}.`)];
   }
-  if (tls === null && answer.cause !== 'silence' && (await speaksTls(options, address))) {
+  if (tls === null && answer.cause !== 'silence' && (await speaksTls(address, options.requestTimeoutMs))) {
     return [failed('tls', `${server} needs TLS`, setTls(true))];
   }
   if (tls !== null && typeof (await greet(options, address, null)) === 'string') {

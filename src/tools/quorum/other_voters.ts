@@ -1,6 +1,6 @@
 import { addressText, type Address } from '../../config/address.ts';
-import { commandPorts } from '../common/command_ports.ts';
-import { explain, speaksTls } from '../common/first_contact.ts';
+import { plainSettings } from '../common/client_settings.ts';
+import { speaksTls } from '../common/tls_probe.ts';
 import { askQuorum, interview } from './quorum_question.ts';
 
 /** What a command without a login can learn from the other voters. */
@@ -15,8 +15,7 @@ export type AskVoters = (servers: readonly Address[]) => Promise<OtherVoters>;
 
 /** Asks the voters at these addresses for their leader. */
 export const askVoters: AskVoters = async (servers) => {
-  const link = { tls: null, login: null };
-  const settings = { servers, link, clientId: 'millrace', requestTimeoutMs: REQUEST_TIMEOUT_MS };
+  const settings = plainSettings(servers, REQUEST_TIMEOUT_MS);
   const status = await askQuorum(settings);
   if (status.kind === 'led') return status;
   using opened = new DisposableStack();
@@ -24,7 +23,7 @@ export const askVoters: AskVoters = async (servers) => {
     servers.map(async (address) => {
       const { isController, isLeaderless } = await interview(address, settings, opened);
       // An accepted connection proves nothing, because a proxy also accepts those for a lost node.
-      return isController ? !isLeaderless : speaksTls({ ...commandPorts(), ...settings, explain }, address);
+      return isController ? !isLeaderless : speaksTls(address, REQUEST_TIMEOUT_MS);
     }),
   );
   return { uncertain: servers.map(addressText).find((_, at) => areUncertain[at]) };

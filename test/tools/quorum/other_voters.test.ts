@@ -34,3 +34,9 @@ test('a voter that ends the handshake with an alert, as TLS 1.2 does without a c
   await using voter = await FakeServer.receiving((socket) => socket.end(handshakeFailure));
   equal(await isUncertain(voter), true);
 });
+
+test('a voter that shares no version of TLS with the command may have a leader', async () => {
+  const protocolVersion = Uint8Array.of(21, 3, 3, 0, 2, 2, 70);
+  await using voter = await FakeServer.receiving((socket) => socket.end(protocolVersion));
+  equal(await isUncertain(voter), true);
+});
