@@ -67,6 +67,13 @@ async function repair(
     return exitCode;
   };
   if (isText) output.say(planText(plan));
+  // This is no reason to refuse: the cluster may have got other voters since, or have been recovered on another node.
+  if (!isRecovery && own.metadata.voterIds.length === 1 && own.metadata.voterIds[0] === own.nodeId) {
+    output.complain(
+      `warning: node ${own.nodeId} knows no voter but itself. Unless another node leads the cluster now, it will wait ` +
+        'for ever for a copy of the metadata; see millrace quorum recover --help\n',
+    );
+  }
   if (asked.isDryRun) return end(0);
   const refusal = isRecovery
     ? (refuseRecovery(config, own, source) ?? (await findLeader(config, own, source, askVoters)))
@@ -107,7 +114,8 @@ async function findLeader(
   if (status.uncertain !== undefined) {
     return `the voter at ${visibleText(status.uncertain)} runs, and this command cannot ask it whether the cluster has a leader; stop all nodes first`;
   }
-  if (status.clusterId !== clusterId || typeof status.leaderId !== 'number') return null;
+  // A leader may hide its cluster id, because that question needs more rights.
+  if ((status.clusterId ?? clusterId) !== clusterId || typeof status.leaderId !== 'number') return null;
   return `node ${status.leaderId} runs and leads this cluster; if it has the wrong metadata, stop all nodes first`;
 }
 

@@ -87,6 +87,7 @@ test('the repair commands refuse a quorum that has a leader, a lone node, and a 
   const refusals = [
     [await run(['recover', '-d', path, '--yes'], { clusterId: 'cluster', leaderId: 2 }), /node 2 runs and leads/],
     [await run(['recover', '-d', path, '--yes'], { uncertain: 'host-2:9093' }), /host-2:9093 runs.*stop all nodes/],
+    [await run(['recover', '-d', path, '--yes'], { clusterId: null, leaderId: 2 }), /node 2 runs and leads/],
     [await run(['rejoin', '-d', path, '--yes']), /names no other controller/],
     [await run(['recover', '-d', missing, '--yes']), /is not the log directory of a node/],
     [await run(['recover', '-d', path, '--from', missing, '--yes']), /has no meta.properties/],
@@ -147,4 +148,11 @@ test('without a start file, quorum recover takes the roles and the other control
   const led = await run(['recover', '-d', path, '--yes'], { clusterId: 'cluster', leaderId: 2 });
   match(led.complained, /node 2 runs and leads/);
   match((await run(['recover', '-d', path, '--yes'])).said, /replace controller.quorum.voters/);
+});
+
+test('quorum rejoin warns the only voter', async () => {
+  const path = stoppedNode();
+  equal((await run(['rejoin', '-d', path, '--dry-run'])).complained, '');
+  await run(['recover', '-d', path, '--yes']);
+  match((await run(['rejoin', '-d', path, '--dry-run'])).complained, /node 1 knows no voter but itself/);
 });
