@@ -20,7 +20,7 @@ import { memberRecord } from '../../../protocol/schema/millrace/records/member_r
 import type { Encodable, Fields, Message } from '../../../protocol/schema_language.ts';
 import type { PartitionColumns } from '../../../shared-memory/partition_columns.ts';
 import type { ClusterMetadata } from '../../cluster_metadata.ts';
-import { DecommissioningStalls, describeObstacles } from './decommissioning_obstacles.ts';
+import { DecommissioningStalls, describeElections, describeObstacles } from './decommissioning_obstacles.ts';
 import type { MembersLink } from './members_link.ts';
 import type { MembershipView } from './membership_group.ts';
 
@@ -171,7 +171,7 @@ export class Decommissioning {
     return text;
   }
 
-  #whatIsLeft(nodeId: number, { partitionsLeft, obstacles }: Evacuation): string | null {
+  #whatIsLeft(nodeId: number, { partitionsLeft, obstacles, elections }: Evacuation): string | null {
     const votes = this.#votesOf(nodeId);
     const quorumsHave = countText(votes, 'quorum has', 'quorums have');
     const texts = [
@@ -179,6 +179,7 @@ export class Decommissioning {
       ...(votes > 0 ? [`${quorumsHave} to do without its vote, for which most other voters must run`] : []),
       ...(this.#mayGetReplicas(nodeId) ? ['it still has to refuse new partitions'] : []),
       ...describeObstacles(nodeId, obstacles),
+      ...(elections === null ? [] : [describeElections(elections)]),
     ];
     return texts.length === 0 ? null : texts.join('; ');
   }

@@ -1,3 +1,4 @@
+import { PartitionTally } from '../../../base/partition_tally.ts';
 import type { Stalls } from '../../../base/stalls.ts';
 import type { Evacuation, Obstacle } from '../../../controller/evacuation.ts';
 
@@ -26,6 +27,16 @@ export function describeObstacles(nodeId: number, obstacles: Evacuation['obstacl
         return `${down} is missing for the move of ${partitions}: start it, or remove it too`;
     }
   });
+}
+
+/** Says what the elections of given-up partitions wait for. The metadata does not show that a single log is offline. */
+export function describeElections({ topicPartitions }: NonNullable<Evacuation['elections']>): string {
+  const tally = new PartitionTally();
+  for (const { topic, partitions } of topicPartitions ?? []) for (const index of partitions) tally.add(topic, index);
+  return (
+    `the election for ${tally.text} waits for the logs on all running nodes: if one is offline, repair it, or give it ` +
+    'up with an unclean election'
+  );
 }
 
 /** Reports to `Stalls` what blocks the decommissioning of one node, or that it has made no progress for a minute. */

@@ -152,6 +152,14 @@ suite('a node that leaves', () => {
     assert.deepEqual(step()[0], ['ElectLeaders']);
   });
 
+  test('says what the election of a given-up partition waits for', () => {
+    const { decommissioning, register } = leavingNode(-1, [2, 1, 3]);
+    register(2, true);
+    register(3);
+    decommissioning.begun(2, true);
+    assert.match(decommissioning.describe(member(2))!, /the election for t-0 waits .* offline/);
+  });
+
   test('is a stall when it comes no further for a minute', () => {
     const { step, stalls } = leavingNode();
     for (let second = 0; second < 60; second++) step();
