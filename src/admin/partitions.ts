@@ -59,9 +59,13 @@ export async function checkSameTopicsAt(
 
 /** Returns a name that a topic can have, or throws. */
 export function checkedName(name: string): string {
-  if (/^[\w.-]{1,249}$/.test(name)) return name;
+  if (isTopicName(name)) return name;
   const rule = "1 to 249 of the characters a-z, A-Z, 0-9, '.', '_' and '-'";
   throw new AdminError('invalid', `"${name.slice(0, 300)}" cannot be the name of a topic, which has ${rule}`);
+}
+
+export function isTopicName(name: string): boolean {
+  return /^[\w.-]{1,249}$/.test(name);
 }
 
 /** Returns the partitions of a topic in order. */

@@ -5,6 +5,8 @@
 const CONTROLS = /[\p{Cc}\p{Zl}\p{Zp}]|(?![\u200c\u200d])\p{Cf}/gu;
 const JSON_CONTROLS = /[\x7f-\x9f\p{Cf}\p{Zl}\p{Zp}]/gu;
 const PLAIN = /^[\x20-\x7e]*$/;
+const PIECE_LENGTH = 16_384;
+const PIECES = new RegExp(`.{1,${PIECE_LENGTH}}`, 'gsu');
 const SHORT_ESCAPES: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' };
 
 /** Escapes control characters, so that text from outside cannot control the terminal or fake lines of output. */
@@ -15,7 +17,10 @@ export function visibleText(text: string): string {
 
 /** Escapes the control characters that JSON allows in its strings, but on which a terminal may act. */
 export function visibleJson(json: string): string {
-  return PLAIN.test(json) ? json : json.replace(JSON_CONTROLS, unicodeEscapes);
+  if (PLAIN.test(json)) return json;
+  const escaped = (text: string): string => text.replace(JSON_CONTROLS, unicodeEscapes);
+  // V8 keeps all matches of a text in memory at once, which takes many times the size of the result.
+  return json.length <= PIECE_LENGTH ? escaped(json) : json.replace(PIECES, escaped);
 }
 
 function unicodeEscapes(character: string): string {

@@ -9,7 +9,7 @@ import { existingGroup } from '../groups.ts';
 import { batchesOf, wholePage } from '../lists.ts';
 import { withNewestLeaders } from '../newest_leaders.ts';
 import { listOffsets } from '../offsets.ts';
-import { byTopic, comparePartitions, partitionName } from '../partitions.ts';
+import { byTopic, comparePartitions, isTopicName, partitionName } from '../partitions.ts';
 import { clientCodecs } from '../records/record_bytes.ts';
 import type { MissingNode, Page } from '../shapes/common.ts';
 import type { GroupDetail, ListedGroup, PartitionLag } from '../shapes/groups.ts';
@@ -27,7 +27,7 @@ interface LedTopic extends NamedTopic {
 /** A group whose partitions, by name, still lack their ends and lags. */
 interface Unmeasured {
   readonly group: DescribedGroup;
-  readonly rows: ReadonlyMap<string, PartitionLag>;
+  readonly rows: Map<string, PartitionLag>;
 }
 
 /** Describes groups with their lag. It remembers the first unread records, so keep it, and make one call at a time. */
@@ -91,8 +91,14 @@ export class GroupSurvey {
 
   async #measure(groups: Unmeasured[], missingCoordinators: MissingNode[]): Promise<Page<GroupDetail>> {
     const cluster = this.#cluster;
+    const named = groups.flatMap(({ group, rows }) => [
+      ...rows.values(),
+      ...group.members.flatMap((one) => one.assignment),
+    ]);
+    const metadata = await cluster.metadata([...new Set(named.map(({ topic }) => topic))]);
+    const sizes = new Map(metadata.topics.map((one) => [one.name, one.partitions.length]));
+    for (const group of groups) addOwners(group, sizes);
     const partitions = [...new Map(groups.flatMap(({ rows }) => [...rows])).values()];
-    const metadata = await cluster.metadata([...new Set(partitions.map(({ topic }) => topic))]);
     const topics = this.#isComplete ? await withNewestLeaders(cluster, metadata) : metadata.topics;
     const { ends, missing: missingEnds } = await endsOf(cluster, partitions, { topics });
     const leaders = this.#learnLeaders({ topics }, ends);
@@ -150,18 +156,32 @@ export function totalLag(
 
 function unmeasured(group: DescribedGroup, offsets: readonly CommittedOffset[]): Unmeasured {
   const rows = new Map<string, PartitionLag>();
-  const rowOf = ({ topic, partition }: TopicPartition): PartitionLag => {
-    const name = partitionName({ topic, partition });
-    if (!rows.has(name)) rows.set(name, { topic, partition, ...UNKNOWN });
-    return rows.get(name)!;
-  };
-  for (const offset of offsets) rowOf(offset).committed = String(offset.committed);
-  for (const { id, assignment } of group.members) {
-    for (const { topic, partitions } of assignment) {
-      for (const partition of partitions) rowOf({ topic, partition }).memberId = id;
-    }
+  for (const { topic, partition, committed } of offsets) {
+    rows.set(partitionName({ topic, partition }), { topic, partition, ...UNKNOWN, committed: String(committed) });
   }
   return { group, rows };
+}
+
+/**
+ * Notes who has each partition. The leader of a classic group can assign whatever it likes, so only some of the
+ * partitions that the metadata lacks get a row. These may exist, and be hidden from the user.
+ */
+function addOwners({ group, rows }: Unmeasured, sizes: ReadonlyMap<string | null, number>): void {
+  let unlisted = 0;
+  for (const { id, assignment } of group.members) {
+    for (const { topic, partitions } of assignment) {
+      if (!isTopicName(topic)) continue;
+      const size = sizes.get(topic) ?? 0;
+      for (const partition of partitions) {
+        const name = partitionName({ topic, partition });
+        const row = rows.get(name);
+        if (row !== undefined) row.memberId = id;
+        else if ((partition >= 0 && partition < size) || unlisted++ < UNLISTED_MAX) {
+          rows.set(name, { topic, partition, ...UNKNOWN, memberId: id });
+        }
+      }
+    }
+  }
 }
 
 function committedGroupOf({ group, rows }: Unmeasured, topicIds: ReadonlyMap<string, string>): CommittedGroup {
@@ -194,6 +214,7 @@ async function endsOf(
   return { ends, missing: listed.flatMap(({ missing }) => missing) };
 }
 
+const UNLISTED_MAX = 1000;
 const UNKNOWN = {
   committed: null,
   startOffset: null,

@@ -15,9 +15,24 @@ export function json(body: unknown, status = 200, headers: Readonly<Record<strin
   });
 }
 
-/** The text is safe in a terminal, where curl may print it. */
+/** The text is safe in a terminal, where curl may print it. Throws if it would be too large. */
 export function jsonText(value: unknown): string {
+  // A long name that a client has chosen can appear in every row. A text that exceeds the heap would end the process.
+  if (spaceAfter(value, JSON_LENGTH_MAX) < 0) {
+    throw new HttpError(400, 'the response would be too large; ask for less, or use the command line');
+  }
   return visibleJson(JSON.stringify(value));
+}
+
+/** Returns how many characters of `space` are left after a value as JSON, by an estimate. It stops once none are. */
+function spaceAfter(value: unknown, space: number): number {
+  if (typeof value === 'string') return space - 3 - value.length * (UNESCAPED.test(value) ? 1 : ESCAPE_LENGTH);
+  if (typeof value !== 'object' || value === null) return space - FIGURE_LENGTH;
+  let left = space - 3;
+  if (Array.isArray(value)) {
+    for (let at = 0; at < value.length && left >= 0; at++) left = spaceAfter(value[at], left);
+  } else for (const key in value) left = spaceAfter((value as Record<string, unknown>)[key], left - key.length - 3);
+  return left;
 }
 
 /** An error response. Operations throw an `AdminError`, which becomes one. */
@@ -62,6 +77,11 @@ export function failureOf(error: unknown, path: string, log: Log): HttpError {
   return new HttpError(500, "the request has failed; the node's log says why");
 }
 
+const JSON_LENGTH_MAX = 80 * 1024 * 1024;
+/** Printable ASCII without the quote and the backslash. */
+const UNESCAPED = /^[ !#-[\]-~]*$/;
+const ESCAPE_LENGTH = 6;
+const FIGURE_LENGTH = 8;
 const STATUSES: Readonly<Record<Kind, number>> = {
   invalid: 400,
   unauthenticated: 401,

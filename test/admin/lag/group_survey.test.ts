@@ -1,0 +1,35 @@
+import { deepEqual } from 'node:assert/strict';
+import { test } from 'node:test';
+import { ClusterClient } from '../../../src/admin/cluster_client.ts';
+import { GroupSurvey } from '../../../src/admin/lag/group_survey.ts';
+import { createClock } from '../../../src/platform/clock.ts';
+import type { Message } from '../../../src/protocol/schema_language.ts';
+import { Fields } from '../../processes/wire.ts';
+
+test('a group gets few rows for assigned partitions that the metadata lacks, and none for an impossible name', async () => {
+  const assigned = new Fields().int16(0).int32(3);
+  for (const topic of ['a'.repeat(250), 'hidden', 't']) {
+    assigned.int16(topic.length).raw(Buffer.from(topic)).int32(2000);
+    for (let partition = 0; partition < 2000; partition++) assigned.int32(partition);
+  }
+  const members = [{ memberId: 'm', clientHost: '', memberAssignment: assigned.int32(-1).build() }];
+  const responses: Record<string, object> = {
+    DescribeGroupsRequest: { groups: [{ groupId: 'g', errorCode: 0, protocolType: 'consumer', members }] },
+    OffsetFetchRequest: { groups: [{ groupId: 'g', errorCode: 0, topics: [] }] },
+  };
+  const decodeText = (bytes: Uint8Array, start: number, end: number) => Buffer.from(bytes).toString('utf8', start, end);
+  const partitions = [{ partitionIndex: 0, leaderId: -1, replicaNodes: [1], offlineReplicas: [] }];
+  const parts = {
+    options: { clock: createClock(), kernels: { decodeText } },
+    versionsOf: () => ({ lists: () => true }),
+    metadata: () => ({ topics: [{ name: 't', errorCode: 0, partitions }] }),
+    ask: (_: number, { request }: { request: Message }) => Promise.resolve(responses[request.name]),
+  };
+  const survey = new GroupSurvey(Object.setPrototypeOf(parts, ClusterClient.prototype) as ClusterClient, 'bounded');
+  const { items } = await survey.describe([{ id: 'g', state: '', type: '', protocolType: '', coordinator: 1 }]);
+  const rows = Map.groupBy(items[0]!.partitions, ({ topic }) => topic);
+  deepEqual(
+    Array.from(rows, ([topic, { length }]) => `${topic} ${length}`),
+    ['hidden 1000', 't 1'],
+  );
+});
