@@ -250,7 +250,8 @@ export class LogFlusher {
     this.#hasNewDirectory = false;
     this.#disk.syncDirectoryLater(path, (error) => {
       if (error !== null) this.namesChanged(ofDirectory);
-      this.#goOn(error, () => this.#syncNames());
+      // Names that have changed meanwhile wait for the next flush. Otherwise frequent rolls would keep this one from ending.
+      this.#goOn(error, () => (ofDirectory ? this.#syncNames() : this.#syncActive()));
     });
   }
 

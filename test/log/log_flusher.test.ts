@@ -48,7 +48,7 @@ function slowFlusher(descriptorsMax: number) {
   const drain = (): void => {
     while (syncs.length > 0) syncs.shift()!();
   };
-  return { flusher, log, files, roll, drain };
+  return { flusher, log, files, syncs, roll, drain };
 }
 
 test('segments that wait for their syncs keep only a few files open', () => {
@@ -78,4 +78,15 @@ test('a flush can still sync the file that was active when it began', () => {
   roll(1);
   drain();
   assert.equal(log.recoveryPoint, 21);
+});
+
+test('a flush ends although a segment is closed during each of its syncs', () => {
+  const { log, syncs, roll, drain } = slowFlusher(Infinity);
+  for (let count = 0; count < 10; count++) {
+    roll(1);
+    syncs.shift()!();
+  }
+  assert.ok(log.recoveryPoint > 0);
+  drain();
+  assert.equal(log.recoveryPoint, 10);
 });
