@@ -55,7 +55,7 @@ export class LogCleaner {
   #config: CleanerConfig;
   #nextLookMs: number;
   #isLooking = false;
-  /** Monotonic time at which the cleaner last asked the shards for work. */
+  /** Monotonic time at which the cleaner began to look for the runs that it plans together. */
   #lookedMs = 0;
   #isStopped = false;
   /**
@@ -107,7 +107,7 @@ export class LogCleaner {
 
   #look(): void {
     this.#isLooking = true;
-    this.#lookedMs = this.#options.clock.monotonicMs();
+    if (this.#planned.length === 0) this.#lookedMs = this.#options.clock.monotonicMs();
     let best: OwnedLog | null = null;
     let left = this.#options.shards;
     for (let shard = 1; shard <= this.#options.shards; shard++) {
@@ -146,7 +146,8 @@ export class LogCleaner {
       }));
       this.#planned.push({ owned, logDirectory, plan: { ...plan, lastProducerBatches }, beganMs: 0 });
       for (const { bytes } of plan.segments) this.#plannedBytes += bytes;
-      if (this.#planned.length < PLANNED_MAX && this.#plannedBytes < PLANNED_BYTES_MAX) this.#look();
+      const hasRoom = this.#planned.length < PLANNED_MAX && this.#plannedBytes < PLANNED_BYTES_MAX;
+      if (hasRoom && this.#options.clock.monotonicMs() < this.#lookedMs + PLANNING_MS_MAX) this.#look();
       else this.#allowPlanned();
     });
   }
@@ -289,6 +290,8 @@ export class LogCleaner {
  */
 const PLANNED_MAX = 100;
 const PLANNED_BYTES_MAX = 64 * 1024 * 1024;
+/** Each plan waits for a flush of its log. On a slow disk, the first run would otherwise wait for up to 99 others. */
+const PLANNING_MS_MAX = 5000;
 /** Choosing a log includes a sync of it and of the checkpoints. A disk that works needs less time for them. */
 const LOOK_MS_MAX = 60_000;
 const WAITS_FOR_DISK = 'no log is compacted, because a sync or a shard does not answer; check the disks of this node';
