@@ -5,6 +5,7 @@ import { findCleanable, type CleanableRange } from '../../log/compaction/cleanab
 import { lastProducerBatchesIn, planCompaction, type CompactionPlan } from '../../log/compaction/compaction_plan.ts';
 import { compactedBytesMax } from '../../log/decompressor.ts';
 import type { LogFailure } from '../../log/log_failure.ts';
+import type { LogProducers } from '../../log/log_producers.ts';
 import type { PartitionLog } from '../../log/partition_log.ts';
 import type { Clock } from '../../port/clock.ts';
 import type { RecoveryPoints } from '../../shared-memory/recovery_points.ts';
@@ -127,6 +128,7 @@ export class LogCompactions {
   /** @param why the error that has ended the compaction, or '' */
   #end(replica: Replica, why: string): void {
     replica.segmentsInCompaction = null;
+    replica.producersInCompaction = null;
     if (why !== '') replica.compactionTrouble = troubleOf(replica, why);
     this.#host.ended(replica);
   }
@@ -185,8 +187,8 @@ export class LogCompactions {
     this.#waitingPlan = waitingPlan;
     const plan = (): void => {
       if (this.#waitingPlan !== waitingPlan) return;
-      // A truncation replaces the producers. A transaction can then be open below `undecidedFrom`.
-      if (log.producers !== producers) return this.#endPlan(null);
+      // After a truncation, a transaction can be open below `undecidedFrom`.
+      if (wasTruncated(log, producers)) return this.#endPlan(null);
       const range = this.#rangeOf(replica, log, undecidedFrom);
       if (log.recoveryPoint < logEndOffset || !range.isDue) return this.#endPlan(null);
       const { deleteRetentionMs, maxDecompressedMessageBytes, maxMessageBytes } = replica.topicConfig;
@@ -198,7 +200,7 @@ export class LogCompactions {
       replica.compactionRemovesDeletions = !keepsDeletions;
       const made = planCompaction(log, range, { deleteRetentionMs, keepsDeletions }, unpacking, lastProducerBatches);
       replica.segmentsInCompaction = log.segments.slice(0, made.segments.length);
-      replica.compactionReadEpoch = replica.row.readEpoch;
+      replica.producersInCompaction = producers;
       this.#endPlan(made);
     };
     if (replica.leader === null) log.flush(plan);
@@ -228,7 +230,7 @@ export class LogCompactions {
   #abandon(replica: Replica | null, isHopeless: boolean, why: string): boolean {
     if (replica === null) return false;
     // A run also reads the transaction indexes of later segments. One that was truncated meanwhile looks damaged.
-    const isAsPlanned = replica.row.readEpoch === replica.compactionReadEpoch && this.#isAllAsPlanned(replica);
+    const isAsPlanned = this.#isAllAsPlanned(replica) && !wasTruncated(replica.log!, replica.producersInCompaction!);
     if (isAsPlanned && isHopeless) replica.cannotBeCompacted = true;
     this.#end(replica, isAsPlanned ? why : '');
     return isAsPlanned;
@@ -259,6 +261,11 @@ export class LogCompactions {
  */
 function lacksReplica({ leadership: { replicas, isr } }: Replica): boolean {
   return replicas.some((nodeId) => !isr.includes(nodeId));
+}
+
+/** Returns whether a truncation is under way, or has replaced these producers of the log. */
+function wasTruncated(log: PartitionLog, producers: LogProducers): boolean {
+  return log.isTruncating || log.producers !== producers;
 }
 
 function troubleOf({ identity, cannotBeCompacted }: Replica, why: string): ReplicaTrouble {

@@ -2,6 +2,7 @@ import type { StallFields } from '../../base/stalls.ts';
 import type { TopicConfig } from '../../config/node_config.ts';
 import { formatDirectoryName } from '../../log/directory_name.ts';
 import type { LogFailure } from '../../log/log_failure.ts';
+import type { LogProducers } from '../../log/log_producers.ts';
 import type { PartitionLog } from '../../log/partition_log.ts';
 import type { Segment } from '../../log/segment.ts';
 import type { RowPublication } from '../../log/row_publication.ts';
@@ -84,8 +85,8 @@ export class Replica {
   retentionTrouble: ReplicaTrouble | null = null;
   /** The closed segments that a background thread is compacting, or null. Retention leaves them alone meanwhile. */
   segmentsInCompaction: readonly Readonly<Segment>[] | null = null;
-  /** The `readEpoch` of the row when that compaction was planned. */
-  compactionReadEpoch = 0;
+  /** The producers of the log when that compaction was planned. They reveal a truncation since. */
+  producersInCompaction: LogProducers | null = null;
   /** True if that compaction may remove tombstones and markers. */
   compactionRemovesDeletions = false;
   /** True if a compaction has failed and would fail again with the same configs. */
