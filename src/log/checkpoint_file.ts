@@ -2,6 +2,7 @@ import type { Disk } from '../port/disk.ts';
 import { DiskError } from '../port/disk.ts';
 import type { Kernels } from '../port/kernels.ts';
 import { directoryOf, readWholeFile, replaceFile, replaceFileLater, writeFullyLater } from './atomic_file.ts';
+import { compactedName } from './gap_marks.ts';
 import { LogFailure } from './log_failure.ts';
 
 /**
@@ -82,13 +83,15 @@ export function readOffsetCheckpoint(
 
 /**
  * Returns whether a partition is or was compacted, so that gaps between its offsets are normal. The cleaner's
- * checkpoint lists such partitions. As in Apache Kafka, they stay there when `cleanup.policy` changes.
+ * checkpoint lists such partitions. As in Apache Kafka, they stay there when `cleanup.policy` changes. A directory that
+ * was copied from elsewhere has only its mark.
  */
 export function wasCompacted(disk: Disk, kernels: Kernels, partitionDirectory: string): boolean | LogFailure {
   const logDirectoryPath = directoryOf(partitionDirectory);
   const offsets = readOffsetCheckpoint(disk, kernels, logDirectoryPath, 'cleaner-offset-checkpoint');
   if (offsets instanceof LogFailure) return offsets;
-  return offsets.has(partitionDirectory.slice(partitionDirectory.lastIndexOf('/') + 1));
+  const isListed = offsets.has(partitionDirectory.slice(partitionDirectory.lastIndexOf('/') + 1));
+  return isListed || disk.exists(`${partitionDirectory}/${compactedName}`);
 }
 
 /** Replaces an offset checkpoint. Blocks until it is synced, so it is for the start. */

@@ -95,7 +95,7 @@ test('I12: a log with wide gaps is compacted, and each run gets further', () => 
   );
 });
 
-test('I1: a compacted log keeps its records if the checkpoint with its recovery point is lost', () => {
+test('I1: a compacted log keeps its records if the checkpoints do not know it', () => {
   for (const isFromEarlierVersion of [false, true]) {
     const machine = ownMachine();
     const config = { ...TOPIC, gapsAllowed: true };
@@ -115,6 +115,9 @@ test('I1: a compacted log keeps its records if the checkpoint with its recovery 
       machine.restart();
       machine.open(config, { recoveryPoint: 3 });
     }
+    machine.restart();
+    // A directory from another broker is in no checkpoint of the cleaner, and its topic may have another policy by now.
+    assert.equal(machine.open(TOPIC, { recoveryPoint: 3 }).logEndOffset, 3);
     machine.restart();
     const reopened = machine.open(config, { recoveryPoint: 0 });
     assert.deepEqual(
