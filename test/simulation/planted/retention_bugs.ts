@@ -23,7 +23,7 @@ export const retentionBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  retentionBug('log-start-published-late', 26, 'readers see the remaining segments before the log start', /I2/, () => {
+  retentionBug('log-start-published-late', 51, 'readers see the remaining segments before the log start', /I2/, () => {
     const shown = new WeakMap<RowPublication, number>();
     return replaceMethod(
       RowPublication.prototype,
