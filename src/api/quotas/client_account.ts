@@ -1,3 +1,5 @@
+import { shortened } from '../../base/visible_text.ts';
+import type { Kernels } from '../../port/kernels.ts';
 import type { LogFields } from '../../port/log.ts';
 import { QuotaMeter, type MeterContext } from '../../security/quotas/quota_meter.ts';
 import type { ClientEntities, ClientQuotaName } from '../../security/quotas/quota_rules.ts';
@@ -20,31 +22,43 @@ export class ClientAccount {
   readonly hasIdOfNode: boolean;
   /** True after the first response to a fetch. */
   hasFetched = false;
+  /** Only the beginning, because each waiting request can have its own account. A checksum stands for the rest. */
   readonly #clientId: Uint8Array;
+  readonly #clientIdLength: number;
+  readonly #clientIdChecksum: number;
 
-  constructor(context: MeterContext, entities: ClientEntities, client: AccountHolder, quotasVersion: number) {
+  constructor(
+    context: MeterContext,
+    entities: ClientEntities,
+    client: AccountHolder,
+    quotasVersion: number,
+    kernels: Kernels,
+  ) {
     const meterOf = (name: ClientQuotaName): QuotaMeter | null => {
       const quota = entities.quota(name);
       return quota === null ? null : new QuotaMeter(context, quota);
     };
-    const { session, clientId } = client;
+    const { session, clientId, clientIdBytes } = client;
     const { principal, address } = session;
     this.session = session;
     this.produced = meterOf('producer_byte_rate');
     this.fetched = meterOf('consumer_byte_rate');
     this.time = meterOf('request_percentage');
-    this.fields = { principal, clientId: clientId.slice(0, LOGGED_ID_LENGTH_MAX), address };
+    this.fields = { principal, clientId: shortened(clientId), address };
     this.quotasVersion = quotasVersion;
     this.hasIdOfNode = ID_OF_NODE.test(clientId);
-    this.#clientId = client.clientIdBytes;
+    this.#clientId = clientIdBytes.slice(0, KEPT_ID_BYTES_MAX);
+    this.#clientIdLength = clientIdBytes.length;
+    this.#clientIdChecksum = kernels.crc32c(clientIdBytes, 0, clientIdBytes.length);
   }
 
   /** Whether `bytes[start, end)` is the client id of this account. Each request can have another one. */
-  hasClientId(bytes: Uint8Array, start: number, end: number): boolean {
+  hasClientId(bytes: Uint8Array, start: number, end: number, kernels: Kernels): boolean {
     const own = this.#clientId;
-    if (own.length !== end - start) return false;
+    if (this.#clientIdLength !== end - start) return false;
     for (let at = 0; at < own.length; at++) if (own[at] !== bytes[start + at]) return false;
-    return true;
+    // A forged checksum gains nothing, because the client could as well keep its former id.
+    return own.length === end - start || kernels.crc32c(bytes, start, end) === this.#clientIdChecksum;
   }
 }
 
@@ -56,4 +70,4 @@ interface AccountHolder {
 
 /** Millrace's nodes (`client/node_clients.ts`), and the fetchers and the senders for transactions of Apache Kafka. */
 const ID_OF_NODE = /^(?:millrace-\d+$|broker-\d+-(?:fetcher|txn)-|AddPartitionsManager-client-\d)/;
-const LOGGED_ID_LENGTH_MAX = 255;
+const KEPT_ID_BYTES_MAX = 256;

@@ -126,7 +126,9 @@ export class ClientQuotas {
   #accountOf({ session, clientIdStart, clientIdEnd }: Sender, { arenaBytes, clock, kernels }: ApiHost): ClientAccount {
     const { version } = this.#quotas;
     const known = this.#accounts.get(session);
-    if (known?.quotasVersion === version && known.hasClientId(arenaBytes, clientIdStart, clientIdEnd)) return known;
+    if (known?.quotasVersion === version && known.hasClientId(arenaBytes, clientIdStart, clientIdEnd, kernels)) {
+      return known;
+    }
     const beganMs = clock.monotonicMs();
     const clientIdBytes = arenaBytes.slice(clientIdStart, clientIdEnd);
     const clientId = kernels.decodeText(clientIdBytes, 0, clientIdBytes.length);
@@ -134,7 +136,7 @@ export class ClientQuotas {
     // ActAs frees no client of its quotas.
     const sender = session instanceof LentSession ? session.unprovenSender : null;
     const client = { session: sender && entitiesOf(sender).hasUserQuota ? sender : session, clientId, clientIdBytes };
-    const account = new ClientAccount(this.#context, entitiesOf(client.session), client, version);
+    const account = new ClientAccount(this.#context, entitiesOf(client.session), client, version, kernels);
     this.#accounts.set(session, account);
     // With a long client id this takes milliseconds, and each request can have another one.
     if (known !== undefined) account.time?.charge(clock.monotonicMs() - beganMs, beganMs);

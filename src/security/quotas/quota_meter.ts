@@ -35,8 +35,8 @@ export class QuotaMeter {
   readonly windowMs: number;
   readonly payer: Payer;
   readonly #context: MeterContext;
-  readonly #quota: AppliedQuota;
-  readonly #bucketName: string;
+  /** Without the client's names, which can be long. Each connection and each waiting request can have its own meters. */
+  readonly #quota: Omit<AppliedQuota, 'sharedBy'>;
   #logKey: BucketKey | null = null;
   readonly #burstMs: number;
 
@@ -46,10 +46,10 @@ export class QuotaMeter {
     const windows = name === 'controller_mutation_rate' ? config.mutations : config.clients;
     this.windowMs = windows.sizeMs;
     this.#context = context;
-    this.#quota = quota;
+    this.#quota = { name, value, parts };
     // The value is part of the name, so that a debt that was run up at a low rate ends when the rate is raised.
-    this.#bucketName = JSON.stringify([name, value, parts.map(({ entityType }) => entityType), sharedBy]);
-    const { set, tag } = buckets.keyOf(regionOf(quota), this.#bucketName, entropy);
+    const bucketName = JSON.stringify([name, value, parts.map(({ entityType }) => entityType), sharedBy]);
+    const { set, tag } = buckets.keyOf(regionOf(quota), bucketName, entropy);
     const amountPerMs = Math.max(AMOUNT_PER_MS_MIN, value / (name === 'request_percentage' ? 100 : 1000));
     this.#burstMs = Math.min(burstMsOf(name, windows), THROTTLE_MS_MAX);
     // A pause for request time lasts one window at most, so it may never pay the debt. Kafka forgets it with its windows.
@@ -81,7 +81,7 @@ export class QuotaMeter {
   report(client: LogFields, throttleMs: number, nowMs: number): void {
     const { buckets, counters, entropy, log } = this.#context;
     countThrottle(counters, CAUSES[this.#quota.name], throttleMs);
-    const key = (this.#logKey ??= buckets.keyOf('log', this.#bucketName, entropy));
+    const key = (this.#logKey ??= buckets.keyOf('log', `${this.payer.set} ${this.payer.tag}`, entropy));
     if (buckets.usedMs(key, nowMs) === 0) {
       // Clients with ever new ids must not flood the log. A client that is left out is logged at its next throttle time.
       const lines = buckets.keyOf('named', 'log lines', entropy);

@@ -1,5 +1,7 @@
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { test } from 'node:test';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import { apiVersionsRequest } from '../../../src/protocol/schema/18_api_versions.ts';
 import { fetchRequest } from '../../../src/protocol/schema/01_fetch.ts';
 import { metadataRequest } from '../../../src/protocol/schema/03_metadata.ts';
@@ -154,4 +156,25 @@ test('the time that a change of the client id takes counts for the quota', () =>
     return socket.isReading;
   });
   deepEqual(isReading, [true, false]);
+});
+
+test('an account recognises a long client id without keeping it in memory', () => {
+  const shard = new SmallShard();
+  setQuota(shard.image.quotas, { 'client-id': null }, 'producer_byte_rate', 1000);
+  const socket = shard.connect();
+  const accountOf = (end: number) => {
+    send(shard, socket, frameOf(apiVersionsRequest, 2, 1, {}, String(end).padStart(30_000, 'x')));
+    return shard.pool.at(0).account;
+  };
+  equal(accountOf(1), accountOf(1));
+  setFlagsFromString('--expose-gc');
+  const collectGarbage = runInNewContext('gc') as () => void;
+  const heapBytes = (): number => {
+    collectGarbage();
+    return process.memoryUsage().heapUsed;
+  };
+  const before = heapBytes();
+  const accounts = new Set(Array.from({ length: 200 }, (_, end) => accountOf(end)));
+  ok(heapBytes() - before < 200 * 15_000);
+  equal(accounts.size, 200);
 });
