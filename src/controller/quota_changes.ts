@@ -1,6 +1,6 @@
 import { isWellFormedHost } from '../config/address.ts';
 import { metadataRecord } from '../metadata/metadata_record.ts';
-import type { QuotaEntityPart, QuotasImage } from '../metadata/quotas_image.ts';
+import { entityBytes, type QuotaEntityPart, type QuotasImage } from '../metadata/quotas_image.ts';
 import type { MetadataRecord } from '../metadata/records.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import type { AlterClientQuotasRequest } from '../protocol/schema/49_alter_client_quotas.ts';
@@ -42,9 +42,15 @@ export function planQuotas(quotas: QuotasImage, alterations: readonly Alteration
   }
   const outcomes: QuotaOutcome[] = [];
   const records: MetadataRecord[] = [];
+  let freeBytes = BYTES_MAX - quotas.bytes;
   for (const alteration of asked.values()) {
-    const { entity, isRepeated } = alteration;
+    const { entity, ops, isRepeated } = alteration;
     const problem = isRepeated ? REPEATED_ENTITY : (entityProblem(entity) ?? changesProblem(alteration));
+    const isNew = problem === null && quotas.of(entity) === undefined && ops.some(({ remove }) => !remove);
+    if (isNew && (freeBytes -= entityBytes(entity)) < 0) {
+      outcomes.push({ entity, errorCode: ErrorCode.POLICY_VIOLATION, errorMessage: NO_SPACE });
+      continue;
+    }
     const errorCode = problem === null ? ErrorCode.NONE : ErrorCode.INVALID_REQUEST;
     outcomes.push({ entity, errorCode, errorMessage: problem });
     if (problem === null) records.push(...recordsOf(quotas, alteration));
@@ -110,4 +116,7 @@ const OF_ADDRESSES = new Map<QuotaName, QuotaRange>([[CONNECTION_RATE, { isWhole
 
 /** The order in which Kafka's responses have the parts of an entity. */
 const TYPE_ORDER = [CLIENT_ID, USER, IP];
+/** Every thread of every node keeps all quotas in memory, and loads them again at each start. */
+const BYTES_MAX = 128 * 1024 * 1024;
+const NO_SPACE = 'The cluster has no space for the quotas of more entities. Remove some, or use default quotas.';
 const REPEATED_ENTITY = 'The request has this entity more than once. None of its quotas was changed.';

@@ -28,6 +28,8 @@ export class QuotasImage {
   isEmpty = true;
   /** Grows with every change, so that what was derived from the quotas can be renewed. Only this class writes it. */
   version = 0;
+  /** The memory of all entities. Only this class writes it. */
+  bytes = 0;
 
   entities(): IterableIterator<QuotaEntity> {
     return this.#entities.values();
@@ -46,15 +48,20 @@ export class QuotasImage {
       if (remove) return;
       quotas = { parts, values: new Map() };
       this.#entities.set(entityKey, quotas);
+      this.bytes += entityBytes(parts);
     }
     if (remove) quotas.values.delete(key);
     else quotas.values.set(key, value);
-    if (quotas.values.size === 0) this.#entities.delete(entityKey);
+    if (quotas.values.size === 0) {
+      this.#entities.delete(entityKey);
+      this.bytes -= entityBytes(parts);
+    }
     this.#changed();
   }
 
   takeOver(next: QuotasImage): void {
     replaceEntries(this.#entities, next.#entities);
+    this.bytes = next.bytes;
     this.#changed();
   }
 
@@ -63,6 +70,13 @@ export class QuotasImage {
     this.version++;
   }
 }
+
+/** Estimates the memory of an entity. Its names are in its parts and in its key, with up to two bytes a character. */
+export function entityBytes(parts: readonly QuotaEntityPart[]): number {
+  return ENTITY_BYTES + 4 * keyOf(parts).length;
+}
+
+const ENTITY_BYTES = 512;
 
 function sorted(parts: readonly QuotaEntityPart[]): readonly QuotaEntityPart[] {
   return parts.toSorted((a, b) => (a.entityType < b.entityType ? -1 : 1));

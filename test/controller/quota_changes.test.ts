@@ -60,3 +60,22 @@ test('only what differs gets a record, and an unknown quota can be removed', () 
   equal(count(['producer_byte_rate', 5], ['consumer_byte_rate', null]), 0);
   equal(count(['producer_byte_rate', 6], ['future_rate', null]), 2);
 });
+
+test('a new entity needs space, but an existing one can always be changed or removed', () => {
+  const [loaded, quotas] = [new QuotasImage(), new QuotasImage()];
+  const key = 'producer_byte_rate';
+  const user = (index: number): Entity => ({ user: String(index).padEnd(16_243, 'u') });
+  for (let index = 0; index < 2048; index++) setQuota(loaded, user(index), key, 1);
+  quotas.takeOver(loaded);
+  const changes = [
+    change(user(-1), [key, 2]),
+    change(user(-2), [key, 2]),
+    change(user(0), [key, 2]),
+    change(user(1), [key, null]),
+  ];
+  const codes = () => planQuotas(quotas, changes).outcomes.map(({ errorCode }) => errorCode);
+  const { NONE, POLICY_VIOLATION } = ErrorCode;
+  deepEqual(codes(), [POLICY_VIOLATION, POLICY_VIOLATION, NONE, NONE]);
+  quotas.apply({ entity: partsOf(user(1)), key, value: 0, remove: true });
+  deepEqual(codes(), [NONE, POLICY_VIOLATION, NONE, NONE]);
+});
