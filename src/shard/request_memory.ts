@@ -120,6 +120,9 @@ const LISTING = [
   ApiKey.DescribeUserScramCredentials,
   ApiKey.DescribeTraffic,
   ApiKey.DescribeCommits,
+  // The active controller keeps these lists while earlier decisions are committed.
+  ApiKey.ElectLeaders,
+  ApiKey.ListPartitionReassignments,
 ];
 const LISTS_BYTES_MAX = 127 * 1024 * 1024;
 /** An estimate for a large cluster. Only Metadata is frequent enough to need a better one. */

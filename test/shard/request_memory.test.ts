@@ -19,6 +19,8 @@ import { listGroupsRequest } from '../../src/protocol/schema/16_list_groups.ts';
 import { deleteRecordsRequest } from '../../src/protocol/schema/21_delete_records.ts';
 import { describeConfigsRequest } from '../../src/protocol/schema/32_describe_configs.ts';
 import { electLeadersRequest } from '../../src/protocol/schema/43_elect_leaders.ts';
+import { alterPartitionReassignmentsRequest } from '../../src/protocol/schema/45_alter_partition_reassignments.ts';
+import { listPartitionReassignmentsRequest } from '../../src/protocol/schema/46_list_partition_reassignments.ts';
 import { describeProducersRequest } from '../../src/protocol/schema/61_describe_producers.ts';
 import { ALLOW_ALL, type Authorizer } from '../../src/security/authorizer/authorizer.ts';
 import { SteppedRequests } from '../../src/shard/stepped_requests.ts';
@@ -150,8 +152,8 @@ test('so do the texts of a request that waits for a shard', () => {
 
 test('small requests that wait keep out only those of their own API', () => {
   const shard = new SmallShard();
-  const frame = frameOf(electLeadersRequest, 2, 1, {
-    topicPartitions: times(300, () => ({ topic: '', partitions: [] })),
+  const frame = frameOf(alterPartitionReassignmentsRequest, 0, 1, {
+    topics: times(300, () => ({ name: '', partitions: [] })),
   });
   times(120, () => send(shard, frame));
   equal(shard.calls.length, 110);
@@ -434,4 +436,12 @@ test('a request that would keep control busy for many seconds is not passed on',
   const topicPartitions = times(150_001, () => ({ topic: '', partitions: [] }));
   send(shard, frameOf(electLeadersRequest, 2, 1, { topicPartitions }));
   deepEqual([shard.calls.length, shard.rejections.length], [0, 1]);
+});
+
+test('only a few requests for all elections or reassignments wait for the controller', (t) => {
+  const shard = new SmallShard();
+  const { mock } = t.mock.method(shard.requests as ApiHost, 'ask', () => {});
+  times(11, () => send(shard, frameOf(electLeadersRequest, 2, 1, { topicPartitions: null })));
+  times(11, () => send(shard, frameOf(listPartitionReassignmentsRequest, 0, 1, { topics: null })));
+  equal(mock.callCount(), 16);
 });

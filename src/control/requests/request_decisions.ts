@@ -22,7 +22,7 @@ export class RequestDecisions {
   /**
    * Decides what `plan` returns, and calls `done` when that is committed. Calls `refused` instead if nothing of it was
    * decided, or if `plan` has rejected the request. With `validateOnly`, nothing is changed, but a plan that is too large
-   * is rejected.
+   * is rejected, and `done` gets it without its records.
    */
   decide<Planned extends Plan>(
     validateOnly: boolean,
@@ -38,7 +38,8 @@ export class RequestDecisions {
         if ('errorCode' in planned) return [];
         if (!validateOnly) return planned.records;
         const encoded = DecisionRecords.encode(kernels, planned.records);
-        if (!(encoded instanceof DecisionRecords)) planned = encoded;
+        // The plan may wait for earlier decisions, and a short request can have megabytes of records.
+        planned = encoded instanceof DecisionRecords ? { ...planned, records: [] } : encoded;
         return [];
       },
       (outcome) => {

@@ -87,18 +87,15 @@ export class TopicChanges {
         const outcomes = creator.plan(topics.map((topic) => this.#withoutGoneReplicas(topic, options)));
         const planned = outcomes.filter((outcome): outcome is PlannedTopic => !(outcome instanceof TopicRejection));
         return {
-          outcomes,
+          // Unlike the outcomes, these keep no records in memory.
+          responses: outcomes.map((outcome) => topicResponse(outcome, rights)),
           mutations,
           records: planned.flatMap(({ records }) => records),
           partitions: planned.reduce((sum, { partitions }) => sum + partitions, 0),
           topics: planned.map(({ name }) => name),
         };
       },
-      ({ outcomes, mutations }) =>
-        answer({
-          throttleTimeMs: mutations.throttleMs(),
-          topics: outcomes.map((outcome) => topicResponse(outcome, rights)),
-        }),
+      ({ responses, mutations }) => answer({ throttleTimeMs: mutations.throttleMs(), topics: responses }),
       (rejection) => answer({ topics: topics.map(({ name }) => ({ name, ...rejection, configs: [] })) }),
     );
   }
@@ -165,7 +162,7 @@ export class TopicChanges {
       },
       (planned) => {
         this.#partitionsDecided -= partitions;
-        this.#whenOpen(planned.topics, () => done(planned));
+        this.#whenOpen(validateOnly ? [] : planned.topics, () => done(planned));
       },
       (rejection) => {
         this.#partitionsDecided -= partitions;

@@ -55,3 +55,16 @@ test('a refused decision refuses the request, and a failure of the disk is logge
   const lost = { errorCode: ErrorCode.NOT_CONTROLLER, errorMessage: 'another node leads' };
   deepEqual(decide(settings(3), false, lost), { outcome: 'NOT_CONTROLLER', records: 3, errors: 0 });
 });
+
+test('a request that only validates keeps no records while it waits for earlier decisions', () => {
+  const decider: Decider = {
+    decide(plan, told) {
+      plan({} as DecidedState);
+      told(null);
+    },
+  };
+  const kept: unknown[] = [];
+  const keep = (outcome: unknown) => kept.push(outcome);
+  new RequestDecisions({ kernels: simKernels } as ControlPorts, decider).decide(true, () => settings(3), keep, keep);
+  deepEqual(kept, [{ records: [] }]);
+});
