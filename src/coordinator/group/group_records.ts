@@ -36,8 +36,8 @@ interface ClassicGroupRecord {
   readonly group: string;
   /** Null removes the group. */
   readonly value: GroupMetadataValue | null;
-  /** The memory of a replaced member, which is kept in case the log rejects this record. It is not stored. */
-  readonly replacedBytes?: number;
+  /** The memory of a joining or replaced member that is kept until this record has its outcome. It is not stored. */
+  readonly heldBytes?: number;
 }
 
 /** Is only read. */
@@ -119,7 +119,7 @@ export class GroupRecordFormat implements RecordFormat<GroupRecord> {
 
   /** The budget counts only the newest value of a key, but all that wait for the log stay in memory. */
   heldBytes(record: GroupRecord): number {
-    if (record.type === 'group') return record.replacedBytes ?? 0;
+    if (record.type === 'group') return record.heldBytes ?? 0;
     return record.type === 'assigned' && record.value !== null ? record.kind.bytesOf(record.value) : 0;
   }
 

@@ -1,6 +1,10 @@
 import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '../../../src/protocol/errors.ts';
+import {
+  consumerGroupHeartbeatRequest,
+  consumerGroupHeartbeatResponse,
+} from '../../../src/protocol/schema/68_consumer_group_heartbeat.ts';
 import { FakeLog } from '../fake_log.ts';
 import { GROUP, GroupMachine, subscription, TOPIC } from '../machine.ts';
 import { batchOf, markerOf, offsetRecord, otherGroupRecord } from '../stored_records.ts';
@@ -141,3 +145,35 @@ for (const type of ['classic', 'consumer']) {
     equal(restart()!.errorCode, NONE);
   });
 }
+
+test('a member counts while it waits for an empty group to become a classic one', () => {
+  const groups = new GroupMachine({ bytesMax: 8_000_000 });
+  const modern = new Modern(groups);
+  modern.poll();
+  modern.heartbeat(-1);
+  groups.holdsAppends = true;
+  // They take more than the backlog of 1 MB.
+  const protocols = Array.from({ length: 4000 }, () => ({ name: 'range', metadata: new Uint8Array(0) }));
+  equal(groups.join({ protocols }).answer, null);
+  equal(commit(groups, 'other'), ErrorCode.COORDINATOR_NOT_AVAILABLE);
+});
+
+test('a long member id counts in each response that waits for the log', () => {
+  const groups = new GroupMachine({ bytesMax: 1_000_000 });
+  const heartbeat = (memberEpoch: number) =>
+    groups.ask(consumerGroupHeartbeatRequest, consumerGroupHeartbeatResponse, 1, {
+      groupId: GROUP,
+      memberId: 'm'.repeat(10_000),
+      memberEpoch,
+      rebalanceTimeoutMs: 60_000,
+      subscribedTopicNames: [],
+      topicPartitions: [],
+    });
+  const { memberEpoch } = heartbeat(0).answer!;
+  groups.holdsAppends = true;
+  groups.commit({ 0: 1 }, { groupId: 'other' });
+  const waiting = Array.from({ length: 30 }, () => heartbeat(memberEpoch));
+  groups.holdsAppends = false;
+  groups.turn();
+  equal(waiting.filter(({ answer }) => answer!.errorCode === NONE).length, 25);
+});

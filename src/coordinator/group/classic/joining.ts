@@ -194,7 +194,8 @@ export class Joining {
       currentStateTimestamp: Math.floor(clock.wallMs()),
       members: [],
     };
-    records.writeInParts([...removal, { type: 'group', group: groupId, value }], (errorCode) => {
+    const heldBytes = memberBytes(factsOf(memberId, request, client, NO_BYTES)) + textBytes(request.reason);
+    records.writeInParts([...removal, { type: 'group', group: groupId, value, heldBytes }], (errorCode) => {
       const outcome = this.#isStopped ? ErrorCode.NOT_COORDINATOR : storageErrorForClient(errorCode);
       if (outcome !== ErrorCode.NONE) return answer(joinRejection(outcome, memberId));
       log.info('a group changed its type', { group: groupId, type: 'classic', members: 0 });
@@ -260,7 +261,7 @@ export class Joining {
     if (needsRebalance) return rebalances.begin(group, causeOf(request, member, 'a static member came back'));
     const { generation } = group;
     const value = group.stored(({ assignment }) => assignment);
-    records.write([{ type: 'group', group: group.id, value, replacedBytes: memberBytes(old) }], (errorCode) => {
+    records.write([{ type: 'group', group: group.id, value, heldBytes: memberBytes(old) }], (errorCode) => {
       // A rebalance has begun in the meantime. The member takes part in it and gets its response there.
       if (!member.isJoining || group.phase !== 'Stable' || group.generation !== generation) return;
       rebalances.heard(member);

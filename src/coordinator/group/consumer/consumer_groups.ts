@@ -8,6 +8,7 @@ import type {
 } from '../../../protocol/schema/68_consumer_group_heartbeat.ts';
 import type { Encodable } from '../../../protocol/schema_language.ts';
 import type { Client } from '../../coordinator_kind.ts';
+import { textBytes } from '../../memory_budget.ts';
 import {
   listedBytes,
   MemberEpoch,
@@ -92,7 +93,9 @@ export class ConsumerGroups {
     this.#options.writes.respond(
       result,
       (response) => answer('memberEpoch' in response ? response : consumerRejection(response)),
-      'memberEpoch' in result ? listedBytes(result.assignment?.topicPartitions) : 0,
+      'memberEpoch' in result
+        ? textBytes(result.memberId ?? null) + listedBytes(result.assignment?.topicPartitions)
+        : 0,
     );
   }
 

@@ -18,6 +18,7 @@ import {
   syncRejection,
   type JoinResponse,
   type LeavingMember,
+  type MemberProtocol,
   type SyncResponse,
 } from '../classic/classic_member.ts';
 import { joinResponse } from '../classic/rebalances.ts';
@@ -64,7 +65,9 @@ export class MixedGroups {
   ): void {
     const { consumers, writes } = this.#options;
     const { members } = consumers;
-    const reject = (errorCode: ErrorCode): void => answer(joinRejection(errorCode, request.memberId));
+    // The closures wait for the log, so they must not keep the whole request.
+    const { memberId: sentId } = request;
+    const reject = (errorCode: ErrorCode): void => answer(joinRejection(errorCode, sentId));
     const translated = this.#check(group, request, client);
     if (typeof translated === 'number') return reject(translated);
     const { member, owned } = translated;
@@ -93,7 +96,7 @@ export class MixedGroups {
     if (refusal !== ErrorCode.NONE) return reject(refusal);
     // A member that joined before the upgrade names the protocol of the classic group, which need not be its first.
     const { supportedProtocols } = group.members.get(memberId)!.classicMemberMetadata!;
-    const protocol = supportedProtocols.find(({ name }) => name === (protocolName ?? name));
+    const protocol = protocolNamed(supportedProtocols, protocolName);
     if (protocol === undefined || (protocolType ?? CONSUMER_PROTOCOL) !== CONSUMER_PROTOCOL) {
       return reject(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
     }
@@ -104,11 +107,13 @@ export class MixedGroups {
       sessions.excuse(group, memberId);
       if (epoch < group.targetMetadata.assignmentEpoch) return reject(this.#askToJoin(group, memberId));
     }
+    // Requests that wait share the member's copy of the name.
+    const name = protocolName === null ? null : protocol.name;
     writes.respond(null, (lost) => {
       if (lost !== null) return reject(lost.errorCode);
       // Encoded only now, so that the requests which wait for a slow log hold no copies.
       const assignment = embedded.writeAssignment(partitionsOf(assigned), protocol.metadata);
-      answer({ errorCode: ErrorCode.NONE, protocolType, protocolName, assignment });
+      answer({ errorCode: ErrorCode.NONE, protocolType, protocolName: name, assignment });
     });
   }
 
@@ -194,6 +199,11 @@ export class MixedGroups {
     this.#options.consumers.members.sessions.expect(group, memberId);
     return ErrorCode.REBALANCE_IN_PROGRESS;
   }
+}
+
+/** Returns the first protocol if `wanted` is null. */
+function protocolNamed(protocols: readonly MemberProtocol[], wanted: string | null): MemberProtocol | undefined {
+  return protocols.find(({ name }) => name === (wanted ?? name));
 }
 
 function checkGeneration(group: ConsumerGroup, request: HeartbeatRequest): ErrorCode {

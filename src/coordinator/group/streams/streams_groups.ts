@@ -9,6 +9,7 @@ import type {
 import type { StreamsGroupDescribeRequest } from '../../../protocol/schema/89_streams_group_describe.ts';
 import type { Encodable } from '../../../protocol/schema_language.ts';
 import type { Client } from '../../coordinator_kind.ts';
+import { textBytes } from '../../memory_budget.ts';
 import {
   areSamePartitions,
   listedBytes,
@@ -98,7 +99,7 @@ export class StreamsGroups {
     this.#options.writes.respond(
       result,
       (response) => answer('memberId' in response ? response : streamsRejection(response)),
-      'memberId' in result ? this.#bytesOf(result) : 0,
+      'memberId' in result ? textBytes(result.memberId) + this.#bytesOf(result) : 0,
     );
   }
 
