@@ -39,6 +39,7 @@ function* respond(request: Request, host: ApiHost, id: Uuid, clientId: string): 
     // Clients send their first push after a random part of the interval.
     instance.nextPushMs = 0;
   }
+  const requestedMetrics = isEarly ? [] : yield* host.telemetry.metricsOf(instance);
   codecOf(getTelemetrySubscriptionsResponse).encode(host.beginResponse(request), request.apiVersion, {
     errorCode: isEarly ? ErrorCode.THROTTLING_QUOTA_EXCEEDED : ErrorCode.NONE,
     clientInstanceId: id,
@@ -48,7 +49,7 @@ function* respond(request: Request, host: ApiHost, id: Uuid, clientId: string): 
     pushIntervalMs: instance.intervalMs,
     telemetryMaxBytes: host.telemetry.pushBytesMax,
     deltaTemporality: false,
-    requestedMetrics: isEarly ? [] : instance.metrics,
+    requestedMetrics,
   });
   host.complete(request);
 }

@@ -8,7 +8,10 @@ import { PUSHED, type ClientFacts, type Push } from './telemetry_messages.ts';
 import { NO_DEMAND, Subscriptions, type Demand } from './subscriptions.ts';
 
 /** What a shard remembers of the client that has last spoken about metrics on a connection. */
-export interface ClientInstance extends Demand {
+export interface ClientInstance {
+  readonly intervalMs: number;
+  /** Whether it must push any metrics. Their list can be too long to keep for each connection. */
+  readonly isSubscribed: boolean;
   readonly facts: ClientFacts;
   readonly subscriptionId: number;
   /** `Subscriptions.version` at which the demand was computed. */
@@ -69,11 +72,25 @@ export class ClientTelemetry {
     const { kernels } = this.#ports;
     const text = kernels.encodeText([instanceId, demand.intervalMs, ...demand.metrics].join());
     const subscriptionId = kernels.crc32c(text, 0, text.length) | 0;
-    const fresh = { ...demand, facts, subscriptionId, version, nextGetMs: 0, nextPushMs: 0, hasTerminated: false };
+    const fresh = {
+      intervalMs: demand.intervalMs,
+      isSubscribed: demand.metrics.length > 0,
+      facts,
+      subscriptionId,
+      version,
+      nextGetMs: 0,
+      nextPushMs: 0,
+      hasTerminated: false,
+    };
     const instance = known?.subscriptionId === subscriptionId ? known : fresh;
     instance.version = version;
     this.#instances.set(origin, instance);
     return instance;
+  }
+
+  /** Returns the metrics that a client must push. Yields between steps of work. */
+  *metricsOf({ isSubscribed, facts }: ClientInstance): Generator<void, Demand['metrics']> {
+    return isSubscribed ? (yield* this.#subscriptions.demandOn(facts)).metrics : [];
   }
 
   /** Hands a push to the HTTP thread, or drops it if that is too far behind. */
@@ -88,7 +105,7 @@ export class ClientTelemetry {
 }
 
 /** Returns the time before which a client's next request is throttled. Half an interval spares timers that are early. */
-export function dueAfter(nowMs: number, { intervalMs }: Demand): number {
+export function dueAfter(nowMs: number, { intervalMs }: ClientInstance): number {
   return nowMs + intervalMs / 2;
 }
 

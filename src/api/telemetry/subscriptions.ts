@@ -27,6 +27,8 @@ export class Subscriptions {
   #readAt = -1;
   /** By expression. Null for one that cannot be compiled. */
   readonly #compiled = new Map<string, Pattern | null>();
+  #compiledWeight = 0;
+  #ignoredCount = 0;
 
   constructor(configs: ConfigsImage, patterns: Patterns, log: Log) {
     this.#configs = configs;
@@ -45,7 +47,7 @@ export class Subscriptions {
 
   /** Combines the subscriptions that match a client. Yields after some milliseconds of work. */
   *demandOn(client: ClientFacts): Generator<void, Demand> {
-    const metrics = new Set<string>();
+    const matching: Subscription[] = [];
     let { intervalMs } = NO_DEMAND;
     let work = 0;
     for (const subscription of this.#current()) {
@@ -63,19 +65,42 @@ export class Subscriptions {
         if (!isMatch) break;
       }
       if (!isMatch) continue;
-      for (const prefix of subscription.metrics) metrics.add(prefix);
+      matching.push(subscription);
       intervalMs = Math.min(intervalMs, subscription.intervalMs);
     }
+    const metrics = new Set(matching.flatMap((subscription) => subscription.metrics));
     return { metrics: metrics.has('*') ? ['*'] : [...metrics].toSorted(), intervalMs };
   }
 
   #current(): readonly Subscription[] {
     if (this.#readAt === this.version) return this.#all;
     this.#readAt = this.version;
-    this.#all = Array.from(this.#configs.ofType(configResourceType.clientMetrics), parse);
+    this.#all = this.#read();
     const used = new Set(this.#all.flatMap(({ match }) => [...match.values()]));
-    for (const expression of this.#compiled.keys()) if (!used.has(expression)) this.#compiled.delete(expression);
+    for (const [expression, pattern] of this.#compiled) {
+      if (used.has(expression)) continue;
+      this.#compiled.delete(expression);
+      this.#compiledWeight -= pattern?.weight ?? 0;
+    }
     return this.#all;
+  }
+
+  /** Parses the subscriptions that fit. A list takes many times the memory of its text. */
+  #read(): readonly Subscription[] {
+    const stored = this.#configs.ofType(configResourceType.clientMetrics);
+    const parsed: Subscription[] = [];
+    let characters = 0;
+    for (const [name, configs] of stored) {
+      characters += configs.values().reduce((sum, { length }) => sum + length, SUBSCRIPTION_CHARACTERS);
+      if (characters > CHARACTERS_MAX) break;
+      parsed.push(parse(name, configs));
+    }
+    const ignored = stored.size - parsed.length;
+    if (ignored > this.#ignoredCount) {
+      this.#log.warn('the newest subscriptions to client metrics are ignored; delete or shorten some', { ignored });
+    }
+    this.#ignoredCount = ignored;
+    return parsed;
   }
 
   #patternOf(expression: string, subscription: string): Pattern | null {
@@ -88,13 +113,16 @@ export class Subscriptions {
       this.#log.warn('a subscription to client metrics matches nobody; write its expression for RE2', fields);
     }
     const pattern = typeof compiled === 'string' ? null : compiled;
+    const weight = this.#compiledWeight + (pattern?.weight ?? 0);
+    if (weight > COMPILED_WEIGHT_MAX) return pattern;
+    this.#compiledWeight = weight;
     this.#compiled.set(expression, pattern);
     return pattern;
   }
 }
 
 /** Reads a subscription from its configs, which the controller has checked. */
-function parse([name, configs]: readonly [string, ReadonlyMap<string, string>]): Subscription {
+function parse(name: string, configs: ReadonlyMap<string, string>): Subscription {
   const listOf = (key: string): string[] =>
     (configs.get(key) ?? '')
       .split(',')
@@ -110,3 +138,8 @@ function parse([name, configs]: readonly [string, ReadonlyMap<string, string>]):
 
 /** A match costs the instructions of its pattern times the characters of its text. A step ends at this sum. */
 const WORK_A_STEP = 200_000;
+const CHARACTERS_MAX = 1_000_000;
+/** What a subscription counts besides its configs. */
+const SUBSCRIPTION_CHARACTERS = 500;
+/** Up to 100 MB. Further expressions are compiled for each use. */
+const COMPILED_WEIGHT_MAX = 250_000;
