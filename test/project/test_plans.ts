@@ -115,6 +115,7 @@ const clusterSuites = select(
     'quorum',
     'replication',
     'security',
+    'stalls',
     'transactions',
   ].map((name) => `simulation/suites/${name}.`),
 );

@@ -41,6 +41,7 @@ import { sessionEpochIgnored } from './session_epoch_ignored.ts';
 import { throttleForgotten } from './throttle_forgotten.ts';
 import { movedBeforeAnswered } from './moved_before_answered.ts';
 import { securityBugs } from '../security/planted_bugs.ts';
+import { stallBugs } from '../stalls/planted_bugs.ts';
 import { transactionBugs } from '../transactions/planted_bugs.ts';
 import { truncationBugs } from './truncation_bugs.ts';
 import { tornTailKept } from './torn_tail_kept.ts';
@@ -91,6 +92,7 @@ export const allPlantedBugs: readonly PlantedBug[] = [
   ...brokersBugs,
   ...replicationBugs,
   ...transactionBugs,
+  ...stallBugs,
   ...operationsBugs,
   ...securityBugs,
 ];

@@ -73,6 +73,8 @@ const syncsPerDirectoryMax = 2;
  * Calls for the metadata log do not wait for others, because the product keeps threads of its pool for them.
  */
 export class DiskPool {
+  /** Returns how much longer a call takes. Unlike an armed fault, this never holds up a thread of the product. */
+  stallMsOf: (call: PoolCall) => number = () => 0;
   readonly #disk: SimDisk;
   #waiting: PoolEntry[] = [];
   readonly #running = new Set<PoolEntry>();
@@ -143,7 +145,7 @@ export class DiskPool {
     }
     const syncs = call.kind === 'sync' || call.kind === 'syncDirectory';
     const range = syncs ? disk.options.syncMs : disk.options.laterMs;
-    const milliseconds = disk.durationMs(range, entry.effect);
+    const milliseconds = disk.durationMs(range, entry.effect) + (isOfMetadataLog(call) ? 0 : this.stallMsOf(call));
     if (milliseconds < Infinity) disk.world.schedule(milliseconds, () => this.#end(entry));
   }
 

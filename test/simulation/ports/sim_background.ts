@@ -54,6 +54,11 @@ export class SimBackground implements BackgroundPool {
     return structuredClone(task);
   }
 
+  /** Returns how long a task waits before its work, and is asked again for the wait after it. Suites replace this. */
+  stallMsOf(_task: BackgroundTask, _process: SimProcess): number {
+    return 0;
+  }
+
   /** Does nothing: a simulated node always has the same number of threads. */
   resize(): void {}
 
@@ -73,18 +78,18 @@ export class SimBackground implements BackgroundPool {
       this.#threads.delete(thread);
       this.#tell(done, new TaskFailure(`${name}: ${message}`));
     };
-    thread.post(0.05 + random.fraction() * 5, () => {
+    thread.post(0.05 + random.fraction() * 5 + this.stallMsOf(task, this.#process), () => {
       if (this.#isClosed) return;
       const outcome = structuredClone(runBackgroundTask(task, this.#portsOf(thread)));
       thread.failed = () => this.#forget(thread);
       this.#idle.push(thread);
       this.#completed(task.kind);
-      this.#tell(done, outcome);
+      this.#tell(done, outcome, this.stallMsOf(task, this.#process));
     });
   }
 
-  #tell(done: PooledTask['done'], outcome: BackgroundOutcome | TaskFailure): void {
-    this.#caller.post(0.02 + this.#process.world.random.fraction() * 0.1, () => {
+  #tell(done: PooledTask['done'], outcome: BackgroundOutcome | TaskFailure, stallMs = 0): void {
+    this.#caller.post(0.02 + this.#process.world.random.fraction() * 0.1 + stallMs, () => {
       if (this.#isClosed) return;
       this.#startNext();
       done(outcome);

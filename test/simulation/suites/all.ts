@@ -19,6 +19,7 @@ import { producersSuite } from './producers.ts';
 import { quorumSuite } from './quorum.ts';
 import { ringsSuite } from './rings.ts';
 import { securitySuite } from '../security/suite.ts';
+import { stallsSuite } from '../stalls/suite.ts';
 import { transactionsSuite } from '../transactions/suite.ts';
 
 /** All suites, in the order in which they run. */
@@ -42,6 +43,7 @@ export const allSuites: readonly Suite[] = [
   brokersSuite,
   replicationSuite,
   transactionsSuite,
+  stallsSuite,
   operationsSuite,
   securitySuite,
   nodeSuite,

@@ -6,6 +6,8 @@ import {
   isControl,
   isTransactional,
   lastOffsetOf,
+  leaderEpochOf,
+  maxTimestampOf,
   producerEpochOf,
   producerIdOf,
   recordCountOf,
@@ -25,6 +27,8 @@ export interface TextRecord {
 export interface Batch {
   readonly baseOffset: number;
   readonly nextOffset: number;
+  readonly leaderEpoch: number;
+  readonly maxTimestamp: number;
   readonly producerId: number;
   readonly producerEpoch: number;
   readonly isTransactional: boolean;
@@ -72,6 +76,8 @@ export function decodeBatch(view: DataView, at: number): Batch {
   return {
     baseOffset,
     nextOffset: lastOffsetOf(view, at) + 1,
+    leaderEpoch: leaderEpochOf(view, at),
+    maxTimestamp: maxTimestampOf(view, at),
     producerId: producerIdOf(view, at),
     producerEpoch: producerEpochOf(view, at),
     isTransactional: isTransactional(view, at),

@@ -6,6 +6,7 @@ import { replaceMethod } from '../planted/planted_bug.ts';
 import type { SimThread } from '../ports/sim_thread.ts';
 import type { World } from '../ports/world.ts';
 import { decodeBatch, type Batch, type TextRecord } from './batches.ts';
+import { UNCLEAN } from './topics.ts';
 
 /** The batches of one producer in one partition, up to a marker. */
 export interface Stretch {
@@ -17,6 +18,8 @@ export interface Stretch {
 
 export interface CommittedRecord extends TextRecord {
   readonly offset: number;
+  /** All records of a batch have the same. */
+  readonly timestamp: number;
   /** Null outside a transaction. */
   readonly stretch: Stretch | null;
 }
@@ -56,7 +59,7 @@ export class CommittedLog {
       stretch = { first: batch, sinceMs: nowMs, outcome: 'open' };
       this.open.set(producerId, stretch);
     }
-    for (const record of batch.records) this.records.push({ ...record, stretch });
+    for (const record of batch.records) this.records.push({ ...record, timestamp: batch.maxTimestamp, stretch });
     const latestEpoch = this.#epochs.get(producerId) ?? -1;
     this.#epochs.set(producerId, Math.max(latestEpoch, producerEpoch));
     return marker !== null || producerEpoch >= latestEpoch;
@@ -113,7 +116,7 @@ export class CommittedLogs {
         'serve',
         (original) =>
           function (this: ReplicaRoles, replica) {
-            served(replica.identity, replica.log!);
+            if (replica.identity.topic !== UNCLEAN) served(replica.identity, replica.log!);
             original.call(this, replica);
           },
       ),

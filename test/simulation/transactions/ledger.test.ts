@@ -10,7 +10,7 @@ function brokenRules(isVersion2: boolean, wasAbandoned: boolean, storedMs: numbe
   ledger.transactions.push(...[0, 1].map((at) => new Transaction(at, instance, '7:0', isVersion2, at * 100)));
   const { label } = Object.assign(ledger.transactions[0]!.write(null), { wasAbandoned });
   const log = new CommittedLog('__consumer_offsets', 'id', 0);
-  const common = { producerId: 7, producerEpoch: 0, isTransactional: true };
+  const common = { producerId: 7, producerEpoch: 0, isTransactional: true, leaderEpoch: 0, maxTimestamp: 0 };
   const records = [{ offset: 0, key: '', value: label }];
   log.add({ ...common, baseOffset: 0, nextOffset: 1, marker: null, records }, storedMs);
   log.add({ ...common, baseOffset: 1, nextOffset: 2, marker: 'commit', records: [] }, 200);

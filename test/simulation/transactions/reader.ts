@@ -64,7 +64,7 @@ export class Reader {
       },
     );
     const fetched = response?.responses[0]?.partitions[0];
-    let reading = fetched?.errorCode === ErrorCode.NONE ? this.#take(log, fetchOffset, fetched, host, isKafkajs) : null;
+    let reading = fetched?.errorCode === ErrorCode.NONE ? this.take(log, fetchOffset, fetched, host, isKafkajs) : null;
     if (fetched?.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE && log.topic === RECENT) {
       reading = yield* this.#skipToStart(log, fetchOffset);
     }
@@ -88,7 +88,8 @@ export class Reader {
     return { offsets: [], nextOffset: Math.max(listed.offset, offset + 1) };
   }
 
-  #take(log: CommittedLog, fetchOffset: number, fetched: Fetched, host: string, isKafkajs: boolean): Reading | null {
+  /** Checks one partition of a response without an error. */
+  take(log: CommittedLog, fetchOffset: number, fetched: Fetched, host: string, isKafkajs: boolean): Reading | null {
     const { world, hasBadDisk } = this.#stage;
     const violate = (rule: string, offset: number): void => world.violate(rule, `${log.name} at ${offset} on ${host}`);
     const batches = decodeBatches(fetched.records ?? new Uint8Array(0));

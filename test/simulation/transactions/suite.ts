@@ -39,7 +39,7 @@ import { INPUT, PARTITIONS, RECENT } from './topics.ts';
 export const transactionsSuite: Suite = {
   name: 'transactions',
   title: 'transactions across brokers are seen whole or not at all, and all end, whatever fails (I2, I4, I6, I7, I17)',
-  run: (world) => new Run(world, drawOptions(world)).run(),
+  run: (world) => new TransactionRun(world, drawOptions(world)).run(),
 };
 
 /** Time limit for each step before and after the faults. */
@@ -50,9 +50,13 @@ const GRACE_MS = PAUSE_MS_MAX + 5000;
 const SILENT_FAULTS = /cut|partition|power/;
 const SILENCE_MS = 35_000;
 
-class Run {
+/** What another suite does to the cluster while the clients work. `spawn` returns a client on a new machine. */
+export type Trouble = (stage: Stage, nodes: ClusterNodes, spawn: (name: string) => ClientProcess) => void;
+
+export class TransactionRun {
   readonly #world: World;
   readonly #options: RunOptions;
+  readonly #trouble: Trouble | undefined;
   readonly #internet: Internet;
   readonly #nodes: ClusterNodes;
   readonly #stage: Stage;
@@ -66,10 +70,11 @@ class Run {
   #ambushesLeft = 0;
   #rot: BitRot | null = null;
 
-  constructor(world: World, options: RunOptions) {
+  constructor(world: World, options: RunOptions, trouble?: Trouble) {
     const { voters, observers, settings, lines, hasBadDisk } = options;
     this.#world = world;
     this.#options = options;
+    this.#trouble = trouble;
     this.#internet = new Internet(world, options.network);
     const nodes = new ClusterNodes(world, this.#internet, voters, observers, {
       settings,
@@ -167,7 +172,8 @@ class Run {
     // A replica cannot repair records that the others have compacted.
     const topics = [...truth.image.topics()].filter(({ name }) => name === INPUT || name === RECENT);
     rot?.begin(topics.map(({ name, id, slots }) => ({ name, id, partitions: slots.length, replicas })));
-    world.runUntil(() => world.violations.length > 0, durationMs);
+    if (this.#trouble === undefined) world.runUntil(() => world.violations.length > 0, durationMs);
+    else this.#trouble(this.#stage, nodes, (name) => this.#process(name));
     rot?.end();
     this.#counts['damaged batch'] = rot?.damages.length ?? 0;
     this.#leaderFaults.end();

@@ -11,6 +11,8 @@ export const TABLE = 'table';
 export const RECENT = 'recent';
 /** Is deleted and created again. */
 export const SCRATCH = 'scratch';
+/** Has unclean elections, and so no single committed log. */
+export const UNCLEAN = 'unclean';
 
 export const INPUTS: readonly Partition[] = [0, 1].map((index) => ({ topic: INPUT, index }));
 export const PARTITIONS: readonly Partition[] = [
