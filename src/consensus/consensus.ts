@@ -81,6 +81,11 @@ export class Consensus {
     return role instanceof Follower && role.isCaughtUp;
   }
 
+  /** False while this replica waits for its own disk. A follower then neither fetches nor misses its leader. */
+  get isSynced(): boolean {
+    return this.#replica.isSynced;
+  }
+
   /** The states of all replicas, or null if this one does not lead. */
   get replicaStates(): ReplicaStates | null {
     const { role } = this.#roles;

@@ -35,6 +35,7 @@ import type { QuorumRequests } from './quorum/quorum_requests.ts';
 import { VoterPlace } from './quorum/voter_place.ts';
 import type { LocalReplicas } from './logs/local_replicas.ts';
 import { withStoredTls } from './stored_tls.ts';
+import { contactOf, MetadataLease } from './metadata_lease.ts';
 import { UncleanElections } from './unclean_elections.ts';
 
 export interface ClusterMetadataOptions {
@@ -105,11 +106,13 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
   readonly #reports: LeaderReports;
   readonly #uncleanElections: UncleanElections;
   readonly #meter: QuorumMeter;
+  readonly #lease: MetadataLease;
 
   constructor(options: ClusterMetadataOptions) {
     this.#options = options;
     const { ports, config, directories, localReplicas, index, columns, columnsWriter, publishedOffset, advanced } =
       options;
+    this.#lease = new MetadataLease(config.quorum.fetchTimeoutMs);
     const { disk, kernels } = ports;
     this.earlyConfig = config;
     this.#reports = new LeaderReports(ports.log, config.nodeId);
@@ -250,6 +253,7 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
     this.#controller!.tick(nowMs);
     if (!member.hasNewStart) this.#snapshots!.tick(nowMs);
     if (!member.hasNewStart) this.#options.publishedOffset.offer(this.log.start);
+    this.#options.publishedOffset.leaseEndMs = this.#lease.tick(nowMs, contactOf(member));
     this.#meter.stepped(member, this.isActiveController, this.#options.ports.clock.monotonicMs());
     // `HistoryReports` has the better reason.
     const isExplained = member.consensus.disagreement !== null;

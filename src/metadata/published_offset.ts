@@ -25,6 +25,7 @@ import type { MetadataPosition } from './metadata_reader.ts';
  * | 11 | 1 while control applies records that it has not published yet |
  * | 12 | version of words 13 to 19; odd while control is storing, 0 before the first time |
  * | 13 to 19 | the newest start, like words 4 to 10, for a reader whose files control may have removed |
+ * | 20 | monotonic time at which the lease of the metadata ends, in seconds |
  * | 32 × thread | version of the words of that shard; odd while the shard is storing |
  * | 32 × thread + 1, + 2 | offset after the last record that the shard has applied, low and high half |
  *
@@ -39,6 +40,7 @@ const ANNOUNCED_START = 4;
 const APPLYING = 11;
 const NEWEST_VERSION = 12;
 const NEWEST_START = 13;
+const LEASE_END = 20;
 /** The words of a start, from its first one. */
 const SNAPSHOT_END = 0;
 const SNAPSHOT_EPOCH = 2;
@@ -84,6 +86,15 @@ export class PublishedOffset {
   /** True while shared memory may show the effects of records above the committed end. */
   get isApplying(): boolean {
     return Atomics.load(this.#words, APPLYING) === 1;
+  }
+
+  /** Until this monotonic time, what is published counts as fresh (`control/metadata_lease.ts`). Only control sets it. */
+  get leaseEndMs(): number {
+    return Atomics.load(this.#words, LEASE_END) * 1000;
+  }
+
+  set leaseEndMs(endMs: number) {
+    Atomics.store(this.#words, LEASE_END, Math.min(Math.floor(endMs / 1000), 2 ** 31 - 1));
   }
 
   /** Called by control before it applies records. `announce` or `advance` follows. */

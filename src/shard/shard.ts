@@ -174,7 +174,9 @@ export class Shard implements ChannelHandler {
       timer,
       ...waking,
     };
-    this.#replicas = buildReplicas({ ...common, incarnationId, recoveryPoints }, this.#replicasHost(link, boot));
+    const isMetadataFresh = (): boolean => clock.monotonicMs() < publishedOffset.leaseEndMs && isMetadataCurrent();
+    const ofReplicas = { ...common, incarnationId, recoveryPoints, isMetadataFresh };
+    this.#replicas = buildReplicas(ofReplicas, this.#replicasHost(link, boot));
     const meters = meterContext(ports, config, memory);
     this.#addressQuotas = new AddressQuotas(meters, image, config, ports.network);
     // The first records of a cluster are its features and its users, in one batch.

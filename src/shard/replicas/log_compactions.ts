@@ -4,21 +4,17 @@ import { Call } from '../../calls/table.ts';
 import { findCleanable, type CleanableRange } from '../../log/compaction/cleanable_range.ts';
 import { lastProducerBatchesIn, planCompaction, type CompactionPlan } from '../../log/compaction/compaction_plan.ts';
 import { compactedBytesMax } from '../../log/decompressor.ts';
-import type { LogFailure } from '../../log/log_failure.ts';
 import type { LogProducers } from '../../log/log_producers.ts';
 import type { PartitionLog } from '../../log/partition_log.ts';
 import type { Clock } from '../../port/clock.ts';
 import type { RecoveryPoints } from '../../shared-memory/recovery_points.ts';
 import { CANNOT_COMPACT, type FoundLog, type ReplaceRequest } from '../../calls/compaction_calls.ts';
 import type { Replica, ReplicaTrouble } from './replica.ts';
+import type { UpkeepHost } from './upkeep_host.ts';
 
-export interface CompactionHost {
-  /** Returns all replicas of this shard. */
-  all(): IterableIterator<Replica>;
+export interface CompactionHost extends Pick<UpkeepHost, 'all' | 'fail' | 'mayRemoveRecords'> {
   /** Returns the replica in this slot, or undefined while logs are being closed. */
   bySlot(slot: number): Replica | undefined;
-  /** Takes a replica offline because its log has failed. */
-  fail(replica: Replica, failure: LogFailure): void;
   /** Has the damaged records of a segment replaced from another replica. */
   repair(replica: Replica, baseOffset: number): void;
   /** The compaction of a log has ended, with or without success. */
@@ -158,6 +154,7 @@ export class LogCompactions {
         replica.compactionTrouble = null;
         continue;
       }
+      if (!this.#host.mayRemoveRecords(replica)) continue;
       // A log that gets nowhere stays the dirtiest, and must not keep the others waiting.
       const dirtyRatio = nowMs < replica.yieldsCompactionUntilMs ? 0 : range.dirtyRatio;
       if (dirtyRatio > best.dirtyRatio) best = { slot: identity.slot, rowEpoch, dirtyRatio };
@@ -189,6 +186,9 @@ export class LogCompactions {
       if (this.#waitingPlan !== waitingPlan) return;
       // After a truncation, a transaction can be open below `undecidedFrom`.
       if (wasTruncated(log, producers)) return this.#endPlan(null);
+      // The configs can change, or become outdated, during the flush.
+      const isCompacted = replica.topicConfig.cleanupPolicy.includes('compact');
+      if (!isCompacted || !this.#host.mayRemoveRecords(replica)) return this.#endPlan(null);
       const range = this.#rangeOf(replica, log, undecidedFrom);
       if (log.recoveryPoint < logEndOffset || !range.isDue) return this.#endPlan(null);
       const { deleteRetentionMs, maxDecompressedMessageBytes, maxMessageBytes } = replica.topicConfig;

@@ -93,6 +93,11 @@ export class LogRetention {
     const highWatermark = replica.leader?.highWatermark ?? replica.row.highWatermark;
     const expired = log.findExpired({ retentionMs, retentionBytes }, highWatermark);
     if (expired.count === 0) return false;
+    if (!this.#host.mayRemoveRecords(replica)) {
+      replica.retentionTrouble = CONFIGS_IN_DOUBT;
+      this.#nextCheckMs = Math.min(this.#nextCheckMs, this.#clock.monotonicMs() + RETRY_MS);
+      return false;
+    }
     // Otherwise the work of a compaction that takes longer than the time between two checks would always be lost.
     replica.isRetentionDue = replica.segmentsInCompaction !== null;
     if (replica.isRetentionDue) return false;
@@ -142,6 +147,14 @@ const BEHIND_COMPACTION: ReplicaTrouble = {
     'log.cleaner.io.max.bytes.per.second',
   fields: {},
 };
+const CONFIGS_IN_DOUBT: ReplicaTrouble = {
+  key: 'retention without controller',
+  message:
+    'expired segments stay while their disk has space, because this node may have missed a change of their retention; ' +
+    'check the controllers, and the connection to them',
+  fields: {},
+};
+const RETRY_MS = 2000;
 const CHECKS_A_TURN = 256;
 /** Each change writes a few small files. */
 const CHANGES_A_TURN = 8;

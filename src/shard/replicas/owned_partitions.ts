@@ -4,6 +4,7 @@ import type { TopicConfig } from '../../config/node_config.ts';
 import { BatchScanner } from '../../log/batch_scanner.ts';
 import { LogFailure } from '../../log/log_failure.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
+import { logDirectoryState } from '../../shared-memory/log_directory_states.ts';
 import { replicaState } from '../../shared-memory/partition_table.ts';
 import type { RecoveryPoints } from '../../shared-memory/recovery_points.ts';
 import type { SegmentHeap } from '../../shared-memory/segment_lists.ts';
@@ -24,6 +25,8 @@ export interface OwnedPartitionsOptions extends ReplicaRolesOptions {
   readonly files: FileShare;
   readonly heap: SegmentHeap;
   readonly recoveryPoints: RecoveryPoints;
+  /** Whether the configs of the replicas are those that the cluster had a few seconds ago, or newer. */
+  readonly isMetadataFresh: () => boolean;
 }
 
 /** A replica on this shard, whether or not this node leads the partition. */
@@ -85,6 +88,7 @@ export class OwnedPartitions {
     this.#upkeep = new LogUpkeep(config.storage, ports.clock, ports.log, {
       all: () => this.all(),
       isOurs: (replica) => this.#isOurs(replica),
+      mayRemoveRecords: (replica) => this.#mayRemoveRecords(replica),
       openLogs: (replicas) => this.#open(replicas),
       fail: (replica, failure) => this.#fail(replica, failure),
     });
@@ -97,6 +101,7 @@ export class OwnedPartitions {
       all: () => this.all(),
       bySlot: (slot) => this.bySlot(slot),
       fail: (replica, failure) => this.#fail(replica, failure),
+      mayRemoveRecords: (replica) => this.#mayRemoveRecords(replica),
       repair: (replica, baseOffset) =>
         this.repairs.begin(replica, baseOffset, ({ outcome }) => {
           // Another attempt to compact the log finds what is still damaged.
@@ -114,6 +119,13 @@ export class OwnedPartitions {
         wake: options.wake,
       },
     );
+  }
+
+  #mayRemoveRecords({ identity: { logDirectory } }: Replica): boolean {
+    const { isMetadataFresh, memory } = this.#options;
+    // A disk that is nearly full cannot wait. The controllers may need its space to elect a leader.
+    const isThrottled = memory.diskThrottles.bytesPerMs(logDirectory) > 0;
+    return isThrottled || memory.logDirectories.state(logDirectory) !== logDirectoryState.online || isMetadataFresh();
   }
 
   get size(): number {

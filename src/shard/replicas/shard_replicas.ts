@@ -17,7 +17,7 @@ import { FileShare } from './file_share.ts';
 import { LeaderAppends } from './leader_appends.ts';
 import { LogReading } from './log_reading.ts';
 import { MetadataApplier, type MetadataApplierOptions } from './metadata_applier.ts';
-import { OwnedPartitions } from './owned_partitions.ts';
+import { OwnedPartitions, type OwnedPartitionsOptions } from './owned_partitions.ts';
 import { PartitionExecutors } from './partition_executors.ts';
 import { ReplicaFetchers } from './replica_fetchers.ts';
 import type { LeadershipEvents } from './replica_roles.ts';
@@ -37,7 +37,7 @@ export interface ShardReplicas {
   readonly traffic: TopicTraffic;
 }
 
-interface ReplicasOptions {
+interface ReplicasOptions extends Pick<OwnedPartitionsOptions, 'isMetadataFresh'> {
   readonly ports: ShardPorts;
   readonly config: NodeConfig;
   /** Random id of this process, which is in the registration of the broker. */
@@ -89,6 +89,7 @@ export function buildReplicas(options: ReplicasOptions, host: ReplicasHost): Sha
     heap: new SegmentHeap(shared.segmentHeaps[memory.self - 1]!),
     recoveryPoints: new RecoveryPoints(options.recoveryPoints),
     wake,
+    isMetadataFresh: options.isMetadataFresh,
     leaderships: host.leaderships,
     replication,
     fetchers,

@@ -7,6 +7,8 @@ export interface UpkeepHost {
   all(): IterableIterator<Replica>;
   /** Returns whether the replica is still in its slot. It may have been given up meanwhile. */
   isOurs(replica: Replica): boolean;
+  /** Returns false while retention and compaction must wait, because the replica's configs may be outdated. */
+  mayRemoveRecords(replica: Replica): boolean;
   /** Opens the logs of these replicas. */
   openLogs(replicas: readonly Replica[]): void;
   /** Takes a replica offline because its log has failed. */

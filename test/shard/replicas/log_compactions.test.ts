@@ -23,7 +23,7 @@ import { LogMachine } from '../../log/log_machine.ts';
 const SLOT = 1;
 
 /** Has a log with three closed segments planned. */
-function planned(isr = [1, 2], duringFlush?: (machine: LogMachine, log: PartitionLog) => void) {
+function planned(isr = [1, 2], duringFlush?: (machine: LogMachine, log: PartitionLog, policy: string[]) => void) {
   const machine = new LogMachine(1);
   const log = machine.open({ segmentBytes: 200, gapsAllowed: true });
   for (let offset = 0; offset < 4; offset++) {
@@ -49,7 +49,7 @@ function planned(isr = [1, 2], duringFlush?: (machine: LogMachine, log: Partitio
     },
   );
   if (duringFlush !== undefined) {
-    duringFlush(machine, log);
+    duringFlush(machine, log, replica.topicConfig.cleanupPolicy);
     log.flush(flushed);
   }
   machine.world.runFor(100);
@@ -147,6 +147,11 @@ test('no plan is made if the log is truncated during its flush, because a transa
   assert.notEqual(trimmed.replica.segmentsInCompaction, null, 'retention does not prevent a plan');
 });
 
+test('no plan is made if the topic stops being compacted during the flush', () => {
+  const { replica } = planned([1, 2], (_machine, _log, policy) => policy.fill('delete'));
+  assert.equal(replica.segmentsInCompaction, null);
+});
+
 function compactionsOf(machine: LogMachine, log: PartitionLog) {
   const { clock, row } = machine;
   const topicConfig = {
@@ -173,6 +178,7 @@ function compactionsOf(machine: LogMachine, log: PartitionLog) {
   };
   const recoveryPoints = new RecoveryPoints(new SharedArrayBuffer(recoveryPointsBytes(2)));
   const owner = new LogCompactions(clock, recoveryPoints, {
+    mayRemoveRecords: () => true,
     all: () => [replica as unknown as Replica].values(),
     bySlot: () => replica as unknown as Replica,
     fail: (_, failure) => assert.fail(failure.toString()),

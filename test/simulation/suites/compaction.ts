@@ -202,6 +202,7 @@ class Life extends ProcessLife {
       defer: (callback) => this.clock.defer(callback),
     };
     this.#compactions = new LogCompactions(clock, recoveryPoints, {
+      mayRemoveRecords: () => true,
       all: () => [this.#replica].values(),
       bySlot: () => this.#replica,
       fail: (_, failure) => this.find('the log has failed', failure.toString()),

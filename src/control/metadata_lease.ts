@@ -1,0 +1,37 @@
+import type { QuorumMember } from './quorum/quorum_member.ts';
+
+/** How a node learns of new metadata at present. A sole voter needs nobody else for that. */
+type MetadataContact = 'sole voter' | 'caught up' | 'behind';
+
+/**
+ * Decides until when the metadata of this node counts as fresh. Retention and compaction need that: a node that is cut off
+ * or frozen would remove records by configs that an operator has changed meanwhile, and later the other replicas would follow.
+ */
+export class MetadataLease {
+  readonly #doubtMs: number;
+  #renewableFromMs = 0;
+  #tickedMs = Infinity;
+  #endMs = 0;
+
+  /** @param fetchTimeoutMs that of the quorum. Within twice this time, a leader or follower notices that it is alone. */
+  constructor(fetchTimeoutMs: number) {
+    this.#doubtMs = 2 * fetchTimeoutMs;
+  }
+
+  /** Returns the monotonic time at which the lease ends. Called at least once a second. */
+  tick(nowMs: number, contact: MetadataContact): number {
+    // A node that wakes up still has its old role, and its sockets may hold old responses.
+    if (nowMs - this.#tickedMs > LEASE_MS) this.#renewableFromMs = nowMs + this.#doubtMs;
+    this.#tickedMs = nowMs;
+    if (contact !== 'behind' && nowMs >= this.#renewableFromMs) this.#endMs = nowMs + LEASE_MS;
+    return contact === 'sole voter' ? Infinity : this.#endMs;
+  }
+}
+
+export function contactOf({ isSoleVoter, isLed, hasNewStart, consensus }: QuorumMember): MetadataContact {
+  if (isSoleVoter) return 'sole voter';
+  return isLed && !hasNewStart && consensus.isCaughtUp && consensus.isSynced ? 'caught up' : 'behind';
+}
+
+/** Outlasts an election. */
+const LEASE_MS = 5000;
