@@ -71,7 +71,7 @@ export const stallBugs: readonly PlantedBug[] = [
   ),
   bug(
     'lookup-passes-append',
-    3,
+    9,
     'a lookup by time trusts an offset entry that was added meanwhile',
     /^I2 a lookup/,
     () =>
