@@ -10,7 +10,7 @@ type MetadataContact = 'sole voter' | 'caught up' | 'behind';
 export class MetadataLease {
   readonly #doubtMs: number;
   #renewableFromMs = 0;
-  #tickedMs = Infinity;
+  #contactMs = Infinity;
   #endMs = 0;
 
   /** @param fetchTimeoutMs that of the quorum. Within twice this time, a leader or follower notices that it is alone. */
@@ -20,10 +20,11 @@ export class MetadataLease {
 
   /** Returns the monotonic time at which the lease ends. Called at least once a second. */
   tick(nowMs: number, contact: MetadataContact): number {
-    // A node that wakes up still has its old role, and its sockets may hold old responses.
-    if (nowMs - this.#tickedMs > LEASE_MS) this.#renewableFromMs = nowMs + this.#doubtMs;
-    this.#tickedMs = nowMs;
-    if (contact !== 'behind' && nowMs >= this.#renewableFromMs) this.#endMs = nowMs + LEASE_MS;
+    if (contact === 'behind') return this.#endMs;
+    // After a freeze or a long sync, a node still has its old role, and seems caught up by an old response.
+    if (nowMs - this.#contactMs > LEASE_MS) this.#renewableFromMs = nowMs + this.#doubtMs;
+    this.#contactMs = nowMs;
+    if (nowMs >= this.#renewableFromMs) this.#endMs = nowMs + LEASE_MS;
     return contact === 'sole voter' ? Infinity : this.#endMs;
   }
 }
