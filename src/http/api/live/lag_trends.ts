@@ -21,11 +21,11 @@ export class LagTrends {
   readonly #series = new Map<string, Series>();
   /** The times of the steps that have a round, the oldest first. */
   #timesMs: number[] = [];
-  #spareArrays: number;
+  #space: number;
 
   /** @param laggingMax further series that are not 0 throughout have no trend. Each takes about 900 bytes. */
   constructor(laggingMax = 20_000) {
-    this.#spareArrays = laggingMax;
+    this.#space = laggingMax;
   }
 
   /** Keeps the first round of each step. */
@@ -39,7 +39,7 @@ export class LagTrends {
     for (const [key, { last, values }] of this.#series) {
       if (isRecent(last) && (values !== null || last === previous)) continue;
       this.#series.delete(key);
-      if (values !== null) this.#spareArrays++;
+      if (values !== null) this.#space += weightOf(key);
     }
     await mapInTurns(groups, pause, ({ id, topics }) => {
       for (const lag of topics) this.#keep(lag.topic.id + id, step, lag);
@@ -62,8 +62,8 @@ export class LagTrends {
   #keep(key: string, step: number, { lagRecords, lagSeconds }: LagFigures): void {
     const series = this.#series.get(key) ?? { first: step, last: step, values: null };
     if (lagRecords !== 0 && series.values === null) {
-      if (this.#spareArrays === 0) return;
-      this.#spareArrays--;
+      if (this.#space < weightOf(key)) return;
+      this.#space -= weightOf(key);
       series.values = new Float32Array(2 * POINTS);
     }
     for (let missed = series.last + 1; missed < step; missed++) series.values?.set([NaN, NaN], placeOf(missed));
@@ -78,6 +78,8 @@ function pointOf({ first, last, values }: Series, step: number): LagFigures {
   return { lagRecords: figureOf(values?.[placeOf(step)] ?? 0), lagSeconds: figureOf(values?.[placeOf(step) + 1] ?? 0) };
 }
 
+/** A key has its own copy of the group id, and outlasts its group. */
+const weightOf = (key: string): number => 1 + Math.floor(key.length / 512);
 const figureOf = (value: number): number | null => (Number.isNaN(value) ? null : Math.round(value * 10) / 10);
 const stepOf = (timeMs: number): number => Math.floor(timeMs / STEP_MS);
 const placeOf = (step: number): number => 2 * (step % POINTS);

@@ -37,3 +37,12 @@ test('beyond the limit a trend is unknown, until another has grown old', async (
   await trends.add(900_000, [group({ b: 4 })]);
   deepEqual(trends.of(group({ b: 5 }), 900_001).lagRecords, [4, 5]);
 });
+
+test('a long group id takes the space of many trends, and gives it back', async () => {
+  const trends = new LagTrends(100);
+  const long = (lags: Record<string, number>): GroupLoad => ({ ...group(lags), id: 'g'.repeat(30_000) });
+  await trends.add(0, [long({ a: 1, b: 2 })]);
+  deepEqual(trends.of(long({ b: 3 }), 1).lagRecords, [null, 3]);
+  await trends.add(900_000, [long({ b: 4 })]);
+  deepEqual(trends.of(long({ b: 5 }), 900_001).lagRecords, [4, 5]);
+});
