@@ -1,7 +1,7 @@
 import type { Link } from '../client/link.ts';
 import type { Endpoint, PeerApi, PeerFailure } from '../client/peer_request.ts';
 import { PeerTimer } from '../client/peer_timer.ts';
-import { Peers, type ClientPorts } from '../client/peers.ts';
+import { Peers, type ClientPorts, type PeersOptions } from '../client/peers.ts';
 import type { ServedVersions } from '../client/served_versions.ts';
 import { addressText } from '../config/address.ts';
 import type { Timer } from '../port/clock.ts';
@@ -12,7 +12,7 @@ import { AdminError } from './admin_error.ts';
 import { lostResponseAdvice } from './lost_response.ts';
 import type { MissingNode } from './shapes/common.ts';
 
-export interface ClusterOptions extends ClientPorts {
+export interface ClusterOptions extends ClientPorts, Pick<PeersOptions, 'mayDecode'> {
   /** Brokers that tell where the others are, at least one. */
   readonly servers: readonly Endpoint[];
   readonly link: Link;

@@ -7,7 +7,7 @@ import { AdminError } from './admin_error.ts';
  * holds the requests for it, and passes them on even after their client has given up.
  */
 export function lostResponseAdvice(apiKey: ApiKey, { cause }: PeerFailure): string {
-  if (cause !== 'silence' && cause !== 'closed') return '';
+  if (cause !== 'silence' && cause !== 'closed' && cause !== 'no-memory') return '';
   const isChange = CHANGES_BY_CONTROLLER.has(apiKey);
   const mayLackController = cause === 'silence' && (isChange || QUESTIONS_TO_CONTROLLER.has(apiKey));
   const reason = mayLackController ? ', perhaps because the cluster has no active controller' : '';

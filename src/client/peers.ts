@@ -37,6 +37,8 @@ export interface PeersOptions extends ClientPorts {
   readonly responseBytesMax: number;
   /** Returns the memory for a response of this length. New memory if left out. */
   readonly newMemory?: (bytes: number) => Uint8Array;
+  /** Whether there is memory to decode a response of this length. If not, only its own request fails. */
+  readonly mayDecode?: (apiKey: ApiKey, bytes: number) => boolean;
 }
 
 /** What a client has sent and received since its start. The bytes are those of the bodies. */
@@ -162,6 +164,11 @@ export class Peers {
       answer: (reader, version) => {
         this.traffic.responses++;
         this.traffic.bytesReceived += reader.remaining;
+        if (this.#options.mayDecode?.(request.apiKey, reader.remaining) === false) {
+          const why = `this node lacks the memory for its response of ${reader.remaining} bytes at the moment`;
+          answered({ failure: 'refused', why, cause: 'no-memory' });
+          return true;
+        }
         const response = codecOf(api.response).decode(reader, version);
         if (response === null) return false;
         if (node?.link.heard?.(node.endpoint, request.apiKey, response)) node.connection?.noteDenial();

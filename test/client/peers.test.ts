@@ -102,6 +102,15 @@ function responseNumber({ body, answer }: ReceivedFetch): void {
   answer({ throttleTimeMs: body.maxWaitMs, responses: [] });
 }
 
+test('a response for which there is no memory fails only its own request', () => {
+  let responses = 0;
+  const scene = new Scene(1, {}, { mayDecode: () => ++responses > 1 });
+  scene.node();
+  scene.send(1);
+  assert.equal(scene.ask(2), 2);
+  assert.match(scene.why(1), /lacks the memory/);
+});
+
 test('requests are answered in order over one connection, however their bytes are split', () => {
   for (let seed = 0; seed < 15; seed++) {
     const scene = new Scene(seed, { segmentation: 'mixed' });

@@ -6,8 +6,10 @@ import { descriptorLimit } from '../../platform/network/descriptors.ts';
 import { createNetwork } from '../../platform/network/network.ts';
 import type { Timer } from '../../port/clock.ts';
 import type { Network } from '../../port/network.ts';
+import { ApiKey } from '../../protocol/api_keys.ts';
 import { ANONYMOUS } from '../../security/session.ts';
 import { BrokerLinks } from '../broker_links.ts';
+import { hasHeapFor } from '../heap_space.ts';
 import type { ServerHost } from '../http_part.ts';
 import type { ObservedNode } from '../observed_node.ts';
 import { notServedHere } from './responses.ts';
@@ -17,6 +19,9 @@ export const API_CLIENT_ID = 'millrace-api';
 export const CLIENTS_MAX = { ofUser: 8, ofAll: 64 };
 export const CLIENT_IDLE_MS = 60_000;
 const REQUEST_TIMEOUT_MS = 5000;
+const OBJECT_BYTES_PER_BYTE = 32;
+/** A response has at most two million elements. */
+const OBJECT_BYTES_MAX = 128 * 1024 * 1024;
 
 interface Kept {
   readonly principal: string;
@@ -127,10 +132,16 @@ export class ClusterClients {
       checksClusterId: true,
       clusterId: this.#node.boot.clusterId,
       requestTimeoutMs: REQUEST_TIMEOUT_MS,
+      mayDecode: (apiKey, bytes) => hasHeapFor(decodedBytes(apiKey, bytes)),
       explain: ({ failure, why }, apiName, timeoutMs) =>
         failure === 'timed-out' ? `has not answered ${apiName} within ${timeoutMs} ms` : `cannot be asked: ${why}`,
     });
   }
+}
+
+/** Estimates the heap that a response takes: its texts in UTF-16, and its objects. Records stay outside the heap. */
+function decodedBytes(apiKey: ApiKey, bytes: number): number {
+  return apiKey === ApiKey.Fetch ? bytes : 2 * bytes + Math.min(OBJECT_BYTES_PER_BYTE * bytes, OBJECT_BYTES_MAX);
 }
 
 /**

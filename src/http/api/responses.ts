@@ -5,6 +5,7 @@ import { visibleJson } from '../../base/visible_text.ts';
 import { messageOf } from '../../platform/thrown_values.ts';
 import type { Log } from '../../port/log.ts';
 import { ErrorCode, errorName } from '../../protocol/errors.ts';
+import { hasHeapFor } from '../heap_space.ts';
 
 type Kind = ApiFailure['error']['kind'];
 
@@ -18,8 +19,15 @@ export function json(body: unknown, status = 200, headers: Readonly<Record<strin
 /** The text is safe in a terminal, where curl may print it. Throws if it would be too large. */
 export function jsonText(value: unknown): string {
   // A long name that a client has chosen can appear in every row. A text that exceeds the heap would end the process.
-  if (spaceAfter(value, JSON_LENGTH_MAX) < 0) {
+  const length = JSON_LENGTH_MAX - spaceAfter(value, JSON_LENGTH_MAX);
+  if (length > JSON_LENGTH_MAX) {
     throw new HttpError(400, 'the response would be too large; ask for less, or use the command line');
+  }
+  if (!hasHeapFor(HEAP_BYTES_PER_CHARACTER * length)) {
+    throw new HttpError(
+      503,
+      'the request was carried out, but this node lacks the memory for the response at the moment',
+    );
   }
   return visibleJson(JSON.stringify(value));
 }
@@ -78,6 +86,8 @@ export function failureOf(error: unknown, path: string, log: Log): HttpError {
 }
 
 const JSON_LENGTH_MAX = 80 * 1024 * 1024;
+/** While a text is written and escaped, it exists up to three times, in UTF-16. */
+const HEAP_BYTES_PER_CHARACTER = 6;
 /** Printable ASCII without the quote and the backslash. */
 const UNESCAPED = /^[ !#-[\]-~]*$/;
 const ESCAPE_LENGTH = 6;

@@ -6,6 +6,7 @@ import { messageOf } from '../../platform/thrown_values.ts';
 import type { Log } from '../../port/log.ts';
 import { counter } from '../../shared-memory/counters.ts';
 import { Allowance } from '../allowance.ts';
+import { hasHeapFor } from '../heap_space.ts';
 import type { HttpHost, HttpPart } from '../http_part.ts';
 import { rareLogOf } from '../rare_log.ts';
 import { ClientSeries } from './client_series.ts';
@@ -20,6 +21,8 @@ import { encodeSpan, traceRequest } from './spans.ts';
  * thousand messages in a row, and no probe is answered meanwhile.
  */
 const WORK_MS = { most: 500, perSecond: 250, debtMax: 5000 };
+/** An empty field of two bytes can become a view of over a hundred. */
+const HEAP_BYTES_PER_BYTE = 64;
 
 /** Takes pushes and spans from the shards, for `/metrics` and for the OTLP endpoint. */
 export class TelemetryPart implements HttpPart {
@@ -77,8 +80,9 @@ export class TelemetryPart implements HttpPart {
     this.#work.use(endMs - beginMs, endMs);
   }
 
-  #takePush(push: Push): void {
-    const pushed = this.#read(push);
+  #takePush({ metrics, ...push }: Push): void {
+    if (!hasHeapFor(HEAP_BYTES_PER_BYTE * metrics.length)) return void this.#pushes.dropped++;
+    const pushed = this.#read(metrics, push.client);
     this.#pushes[pushed === null ? 'unreadable' : 'accepted']++;
     if (pushed === null) return;
     this.#series.take(push, pushed, this.#host.clock.monotonicMs());
@@ -90,7 +94,7 @@ export class TelemetryPart implements HttpPart {
     this.#exports!.metrics.add(() => pushed.forExport(facts));
   }
 
-  #read({ metrics, client }: Push): PushedMetrics | null {
+  #read(metrics: Uint8Array, client: Push['client']): PushedMetrics | null {
     try {
       return new PushedMetrics(metrics, this.#series.pointsMax);
     } catch (error) {

@@ -8,6 +8,7 @@ import { RecordReader } from '../../../admin/records/record_reader.ts';
 import type { NewRecord, RecordPlace, TopicRecord } from '../../../admin/shapes/records.ts';
 import { bytesText, countText } from '../../../base/figures.ts';
 import type { QuotasImage } from '../../../metadata/quotas_image.ts';
+import { hasHeapFor } from '../../heap_space.ts';
 import { Throttled } from '../responses.ts';
 import { decodedParts, HEADERS_MAX, partsOf, READER_LIMITS, recordOf, sizeOf, WHOLE } from './contents.ts';
 import type { Pace } from './pace.ts';
@@ -35,7 +36,8 @@ export async function readRecord(
       if (!records.next()) return null;
       const parts = partsOf(records);
       if (sizeOf(parts) <= RECORD_BYTES_MAX && records.headerCount <= HEADERS_MAX) {
-        return recordOf(records, parts, WHOLE);
+        if (hasHeapFor(2 * sizeOf(parts))) return recordOf(records, parts, WHOLE);
+        throw new AdminError('unavailable', `this node lacks the memory for ${subject} at the moment`);
       }
       const limits = `${bytesText(RECORD_BYTES_MAX)} or ${countText(HEADERS_MAX, 'header')}`;
       throw new AdminError('invalid', `${subject} has more than ${limits}; read it with millrace consume`);
