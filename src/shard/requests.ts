@@ -560,8 +560,8 @@ export class Requests implements ApiHost, AppendSink {
    */
   #watch(connection: Connection, atMs: number): void {
     if (atMs >= connection.timerAtMs) return;
-    connection.timerAtMs = atMs;
-    this.#timers.add(atMs, connection.id);
+    connection.timerAtMs = Math.min(atMs, this.nowMs + TIMER_MS_MAX);
+    this.#timers.add(connection.timerAtMs, connection.id);
   }
 
   #releaseFrame(request: Request): void {
@@ -587,3 +587,6 @@ export class Requests implements ApiHost, AppendSink {
 function awaitsFollowers({ done, acks }: Request): boolean {
   return !done && acks === -1;
 }
+
+/** A timer outlives its request and its connection, and a client can ask to wait for weeks. Longer waits renew it. */
+const TIMER_MS_MAX = 60_000;

@@ -540,3 +540,20 @@ test('a write to a nearly full directory is answered with a throttle time, and t
   assert.equal(produceOutcomes(socket.takeSent()).length, 1);
   shard.assertIdle();
 });
+
+test('a request may wait for long, but its timer does not outlive it by more than a minute', () => {
+  const shard = new SmallShard();
+  const socket = shard.connect();
+  const outcomesAfter = (ms: number): number => {
+    shard.nowMs += ms;
+    shard.settle();
+    return produceOutcomes(socket.takeSent()).length;
+  };
+  socket.deliver(produceFrame(1, [HERE], -1, { timeoutMs: 100_000 }));
+  assert.deepEqual([0, 60_000, 39_999, 1].map(outcomesAfter), [0, 0, 0, 1]);
+  socket.deliver(produceFrame(2, [THERE], -1, { timeoutMs: 2 ** 30 }));
+  shard.settle();
+  answerNext(shard.appendsThere, 0, 40);
+  assert.deepEqual([0, 60_000].map(outcomesAfter), [1, 0]);
+  assert.equal(shard.requests.nextDeadlineMs, Infinity);
+});
