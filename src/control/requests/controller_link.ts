@@ -26,6 +26,7 @@ import { Session } from '../../security/session.ts';
 import type { ClusterMetadata } from '../cluster_metadata.ts';
 import type { ControlPorts } from '../control_ports.ts';
 import { ForwardedRequests, type Attempt } from './forwarded_requests.ts';
+import { HeldRequests } from './held_requests.ts';
 import {
   isAtWrongController,
   sendOnBehalf,
@@ -88,6 +89,7 @@ export class ControllerLink {
   readonly #clients: Peers[] = [];
   readonly #newClient: () => Peers;
   readonly #forwarded: ForwardedRequests;
+  readonly #held = new HeldRequests();
   readonly #clock: Clock;
   readonly #ports: ControlPorts;
   readonly #authorizer: Authorizer;
@@ -172,15 +174,18 @@ export class ControllerLink {
     gate?: Gate<Decoded<Message<Request>>, Encodable<Message<Response>>>,
   ): Executor {
     assert(kind.route === 'active controller', 'the table routes a forwarded call to the active controller');
-    const executeCall = (call: ReceivedCall): void => {
-      const isLarge = call.body.remaining > SMALL_REQUEST_BYTES_MAX;
-      const rights = this.#rightsOf(call);
+    const executeCall = (received: ReceivedCall): void => {
+      const bodyBytes = received.body.remaining;
+      if (!this.#held.hasSpaceFor(received, bodyBytes)) return received.fail();
+      const isLarge = bodyBytes > SMALL_REQUEST_BYTES_MAX;
+      const rights = this.#rightsOf(received);
       const isSuspect = isLarge && !hasSomePermission(kind.request.apiKey!, rights);
-      if (isSuspect && this.#isSuspectUnderWay) return call.fail();
+      if (isSuspect && this.#isSuspectUnderWay) return received.fail();
       // Names that were not UTF-8 have grown since the shard counted them, and the controller will count again.
-      call.body.longNamesLeft = LONG_NAMES_MAX;
-      const body = argumentsOf(kind, call);
+      received.body.longNamesLeft = LONG_NAMES_MAX;
+      const body = argumentsOf(kind, received);
       if (body === null) return;
+      const call = this.#held.hold(received, bodyBytes);
       const answer = answerOf(kind, call);
       const caller = { client: call.client, apiVersion: call.apiVersion, rights, isLarge, isSuspect };
       const route = (rest: typeof body, answerRest: typeof answer): void =>

@@ -115,3 +115,25 @@ test('a forwarded request is repeated after its connection was lost, but not aft
   receive(greeted()!, '01000001');
   deepEqual([greeted() === undefined, outcomes], [true, ['failed']]);
 });
+
+test('long requests that wait for the controller are limited, and keep out no short ones', () => {
+  const endings: (() => void)[] = [];
+  const executor = linkOver({}, new LogMachine(1)).executor(Call.ElectLeaders, (_body, answer, fail) => {
+    endings.push(endings.length === 0 ? fail : () => answer({ replicaElectionResults: [] }));
+  });
+  const client = { principal: 'User:a', isByToken: false, clientId: '', address: '127.0.0.1', listener: 0 };
+  const isAdmitted = (length: number): boolean => {
+    const writer = new ByteWriter(simKernels.encodeText);
+    const topicPartitions = [{ topic: 't', partitions: Array.from({ length }, () => 0) }];
+    codecOf(Call.ElectLeaders.request).encode(writer, 2, { topicPartitions });
+    const body = new ByteReader(simKernels.decodeText).resetTo(writer.written());
+    const header = nodeCall(Call.ElectLeaders, { apiVersion: 2, forwarding: 'never' });
+    let hasFailed = false;
+    executor.execute({ ...header, client, body, answer: () => {}, fail: () => void (hasFailed = true) });
+    return !hasFailed;
+  };
+  for (let round = 0; round < 2; round++) {
+    deepEqual([400_000, 400_000, 400_000, 1_000, 1].map(isAdmitted), [true, true, true, false, true]);
+    for (const end of endings.splice(0)) end();
+  }
+});

@@ -1,0 +1,45 @@
+import type { ReceivedCall } from '../../calls/call_header.ts';
+
+/**
+ * Bounds the decoded requests of clients that control keeps while they wait for the active controller or its quorum. Each
+ * shard limits its own requests, but those of all shards add up in this one heap.
+ */
+export class HeldRequests {
+  /** Short requests count apart, so that a few long ones cannot keep them out. */
+  readonly #ofShort = { freeBytes: BYTES_MAX };
+  readonly #ofLong = { freeBytes: BYTES_MAX };
+
+  /** Whether a call with arguments of this size may be decoded. This node's own calls always may. */
+  hasSpaceFor({ client }: ReceivedCall, bodyBytes: number): boolean {
+    return client === null || this.#shareOf(bodyBytes).freeBytes > 0;
+  }
+
+  /** Counts a call whose arguments were just decoded. The returned call frees that memory when it ends. */
+  hold(call: ReceivedCall, bodyBytes: number): ReceivedCall {
+    const share = this.#shareOf(bodyBytes);
+    // A character can take two bytes.
+    const bytes = CALL_BYTES + call.body.elementsRead * ELEMENT_BYTES + 2 * bodyBytes;
+    share.freeBytes -= bytes;
+    return {
+      ...call,
+      answer(write) {
+        share.freeBytes += bytes;
+        call.answer(write);
+      },
+      fail() {
+        share.freeBytes += bytes;
+        call.fail();
+      },
+    };
+  }
+
+  #shareOf(bodyBytes: number): { freeBytes: number } {
+    return bodyBytes > SHORT_BYTES_MAX ? this.#ofLong : this.#ofShort;
+  }
+}
+
+const BYTES_MAX = 256 * 1024 * 1024;
+const SHORT_BYTES_MAX = 1024;
+/** Estimates. */
+const CALL_BYTES = 2048;
+const ELEMENT_BYTES = 256;
