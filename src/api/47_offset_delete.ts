@@ -14,7 +14,7 @@ import { splitByReadable } from './offset_topics.ts';
  *     bound      the frame
  *     errors     COORDINATOR_LOAD_IN_PROGRESS COORDINATOR_NOT_AVAILABLE NOT_COORDINATOR INVALID_GROUP_ID
  *                GROUP_ID_NOT_FOUND NON_EMPTY_GROUP GROUP_SUBSCRIBED_TO_TOPIC UNKNOWN_TOPIC_OR_PARTITION
- *                GROUP_AUTHORIZATION_FAILED TOPIC_AUTHORIZATION_FAILED
+ *                GROUP_AUTHORIZATION_FAILED TOPIC_AUTHORIZATION_FAILED INVALID_COMMIT_OFFSET_SIZE
  */
 export const offsetDeleteHandler = coordinatorHandler(Call.OffsetDelete, ({ groupId, topics }, request, host) => {
   const errorCode = denial(request, host, Operation.Delete, Resource.Group, groupId);

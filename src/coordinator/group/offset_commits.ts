@@ -355,6 +355,6 @@ const TRANSACTIONAL = {
 /** Up to this number of offsets, looking for repeated partitions costs more than writing them. */
 const FEW = 1_000;
 /** 100,000 partitions of a group whose id has 160 characters. */
-const REPEATED_ID_BYTES_MAX = 16 * 1024 * 1024;
+export const REPEATED_ID_BYTES_MAX = 16 * 1024 * 1024;
 /** Memory of 40 ASCII characters. Kafka Streams commits about half as many. */
 const USUAL_METADATA_BYTES = 64;

@@ -11,6 +11,7 @@ import { epochError } from './assigned/member_offsets.ts';
 import type { CommittedOffsets, OffsetFacts } from './committed_offsets.ts';
 import { offsetRecord, partitionKey, type GroupRecord, type OffsetRecord } from './group_records.ts';
 import type { Group, GroupRegistry } from './group_registry.ts';
+import { REPEATED_ID_BYTES_MAX } from './offset_commits.ts';
 import type { TopicNames } from './topic_names.ts';
 import type { TransactionalOffsets } from './transactional_offsets.ts';
 
@@ -90,6 +91,9 @@ export class OffsetRequests {
         return { partitionIndex, errorCode: ErrorCode.NONE };
       }),
     }));
+    if (toWrite.size * groupId.length > REPEATED_ID_BYTES_MAX) {
+      return answer({ errorCode: ErrorCode.INVALID_COMMIT_OFFSET_SIZE, topics: [] });
+    }
     // Even without records this waits, because an offset may be missing only through a removal in flight.
     records.writeInParts([...toWrite.values()], (code) => {
       const isDone = code === ErrorCode.NONE;

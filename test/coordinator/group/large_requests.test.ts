@@ -5,6 +5,7 @@ import { ErrorCode } from '../../../src/protocol/errors.ts';
 import { offsetCommitRequest, offsetCommitResponse } from '../../../src/protocol/schema/08_offset_commit.ts';
 import { offsetFetchRequest, offsetFetchResponse } from '../../../src/protocol/schema/09_offset_fetch.ts';
 import { leaveGroupRequest, leaveGroupResponse } from '../../../src/protocol/schema/13_leave_group.ts';
+import { offsetDeleteRequest, offsetDeleteResponse } from '../../../src/protocol/schema/47_offset_delete.ts';
 import { GROUP, GroupMachine, TOPIC } from '../machine.ts';
 import { ConsumerMachine, JOIN } from './consumer/consumer_machine.ts';
 
@@ -54,6 +55,17 @@ test('a commit whose records would repeat a long group id for many partitions is
   const offsets = Object.fromEntries(Array.from({ length: 2_000 }, (_, at) => [at, 1]));
   const { answer } = groups.commit(offsets, { topic: 'wide', groupId: 'g'.repeat(10_000) });
   deepEqual([answer!.topics[0]!.partitions[0]!.errorCode, groups.list()], [ErrorCode.INVALID_COMMIT_OFFSET_SIZE, []]);
+});
+
+test('a deletion whose records would repeat a long group id for many partitions is refused', () => {
+  const groups = new GroupMachine();
+  const groupId = 'g'.repeat(10_000);
+  groups.addTopic('wide', 1_700);
+  const partitions = Array.from({ length: 1_700 }, (_, partitionIndex) => ({ partitionIndex }));
+  for (const at of partitions.keys()) groups.commit({ [at]: 1 }, { topic: 'wide', groupId });
+  const body = { groupId, topics: [{ name: 'wide', partitions }] };
+  const { answer } = groups.ask(offsetDeleteRequest, offsetDeleteResponse, 0, body);
+  equal(answer!.errorCode, ErrorCode.INVALID_COMMIT_OFFSET_SIZE);
 });
 
 test('large requests that wait for the log are limited, and small ones still pass', () => {
