@@ -11,8 +11,9 @@ import { FetchResponse } from './fetch/fetch_response.ts';
 import { COMPARING_TOOL, TOPIC_IDS_FROM, type FetchPlan, type TopicPlan } from './fetch/fetch_plan.ts';
 import { FetchReading } from './fetch/fetch_reading.ts';
 import type { FetchSession, SessionPartition, SessionTopic } from './fetch/fetch_session.ts';
+import { SESSIONS_BYTES_MAX } from './fetch/fetch_sessions.ts';
 import { FollowerFetches } from './fetch/follower_fetches.ts';
-import { PlanPool } from './fetch/plan_pool.ts';
+import { isTooLargeToPlan, PlanPool } from './fetch/plan_pool.ts';
 import type { ApiHandler, ApiHost } from './host.ts';
 import type { PartitionOutcome } from './partition_outcome.ts';
 import { askOwner } from './partition_question.ts';
@@ -68,6 +69,9 @@ export class FetchHandler implements ApiHandler {
     }
     if (walker.longNameCount > LONG_NAMES_MAX) {
       return host.closeConnection(request, `a Fetch request: ${TOO_MANY_LONG_NAMES}`);
+    }
+    if (isTooLargeToPlan(walker.topicCount, walker.partitionCountTotal)) {
+      return host.closeConnection(request, 'a Fetch request that names too many topics and partitions; split it');
     }
     if (walker.rackIdEnd > walker.rackIdStart && host.node.hasReplicaSelector) {
       logUnserved('nearbyReplica', request, host);
@@ -262,6 +266,7 @@ export class FetchHandler implements ApiHandler {
         partition.followerStart = walker.logStartOffset;
         partition.isNamed = true;
         partition.maxBytes = walker.partitionMaxBytes;
+        if (session.bytes > SESSIONS_BYTES_MAX) return;
       }
       session.dropIfEmpty(topic);
     }
@@ -523,7 +528,7 @@ export class FetchHandler implements ApiHandler {
         session.principal = request.session.principal;
         // A closure would keep the plan in memory.
         session.onEnd = this.#stopWaiting.bind(this, session, host);
-        for (let at = 0; at < plan.partitionCount; at++) {
+        for (let at = 0; at < plan.partitionCount && session.bytes <= SESSIONS_BYTES_MAX; at++) {
           const { topic, idWords, nameBytes } = plan.topics[plan.topicOf[at]!]!;
           const name = topic === null ? nameBytes : topic.nameBytes;
           const member = session.put(

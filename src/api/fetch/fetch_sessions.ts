@@ -129,5 +129,5 @@ function outweighs(isPrivileged: boolean, size: number, other: FetchSession): bo
 const ID_MAX = 0x7fff_ffff;
 /** For this long a session is safe from eviction, after its creation and after each use. */
 const EVICTION_MS = 120_000;
-/** Limit for all sessions of a shard. */
-const SESSIONS_BYTES_MAX = 128 * 1024 * 1024;
+/** Limit for all sessions of a shard. Whoever fills a session stops beyond it, because that session is dropped. */
+export const SESSIONS_BYTES_MAX = 128 * 1024 * 1024;

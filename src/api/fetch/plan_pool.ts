@@ -53,6 +53,11 @@ export class PlanPool {
   }
 }
 
+/** Whether a fetch of this size would exhaust the pool alone. It could never get records, and its plan could fill the heap. */
+export function isTooLargeToPlan(topicCount: number, partitionCount: number): boolean {
+  return topicCount * TOPIC_BYTES + partitionCount * PARTITION_BYTES > OVERDRAFT * BYTES_MAX;
+}
+
 /** Estimates. */
 const TOPIC_BYTES = 512;
 const PARTITION_BYTES = 256;

@@ -1,6 +1,9 @@
 import { deepEqual, equal, notEqual, ok } from 'node:assert/strict';
 import { test } from 'node:test';
+import { FetchSession } from '../../../src/api/fetch/fetch_session.ts';
+import { SESSIONS_BYTES_MAX } from '../../../src/api/fetch/fetch_sessions.ts';
 import { PlanPool } from '../../../src/api/fetch/plan_pool.ts';
+import { FetchRequestWalker } from '../../../src/protocol/fetch_walker.ts';
 import { ErrorCode } from '../../../src/protocol/errors.ts';
 import { FetchMachine, slotOf, told } from './fetch_machine.ts';
 
@@ -62,4 +65,29 @@ test('a plan that is used again forgets the names of unknown topics', () => {
   plan.addTopic().nameBytes = new Uint8Array(4000);
   plan.reset();
   equal(plan.topics[0]!.nameBytes.length, 0);
+});
+
+test('a fetch that would exhaust the pool alone is refused before it is planned', (t) => {
+  t.mock.method(FetchRequestWalker.prototype, 'reset', function (this: FetchRequestWalker) {
+    this.topicCount = 600_000;
+    this.partitionCountTotal = 600_000;
+    return true;
+  });
+  const machine = new FetchMachine(12);
+  deepEqual(machine.fetch({ id: 0, epoch: 0 }, []), null);
+  deepEqual(machine.shard.rejections, ['a Fetch request that names too many topics and partitions; split it']);
+});
+
+test('a session is filled no further once it is too large to keep', (t) => {
+  const machine = new FetchMachine(12);
+  const asked = [0, 1, 2].map((partition) => ({ topic: 0, partition, fetchOffset: 0 }));
+  const { sessionId } = machine.fetch({ id: 0, epoch: 0 }, asked)!;
+  const member = machine.shard.requests.fetchSessions.get(sessionId)!.first!;
+  const { mock } = t.mock.method(FetchSession.prototype, 'put', function (this: FetchSession) {
+    this.bytes += SESSIONS_BYTES_MAX;
+    return member;
+  });
+  const changed = machine.fetch({ id: sessionId, epoch: 1 }, asked)!;
+  const created = machine.fetch({ id: 0, epoch: 0 }, asked)!;
+  deepEqual([changed.sessionId, created.sessionId, mock.callCount()], [0, 0, 2]);
 });
