@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { ErrorCode } from '../../src/protocol/errors.ts';
+import { ProduceRequestWalker } from '../../src/protocol/produce_walker.ts';
 import { listOffsetsRequest } from '../../src/protocol/schema/02_list_offsets.ts';
 import { metadataRequest } from '../../src/protocol/schema/03_metadata.ts';
 import { apiVersionsRequest } from '../../src/protocol/schema/18_api_versions.ts';
@@ -556,4 +557,15 @@ test('a request may wait for long, but its timer does not outlive it by more tha
   answerNext(shard.appendsThere, 0, 40);
   assert.deepEqual([0, 60_000].map(outcomesAfter), [1, 0]);
   assert.equal(shard.requests.nextDeadlineMs, Infinity);
+});
+
+test('a Produce request with millions of partitions ends its connection', (t) => {
+  t.mock.method(ProduceRequestWalker.prototype, 'reset', function (this: ProduceRequestWalker) {
+    this.partitionCountTotal = 2_000_001;
+    return true;
+  });
+  const shard = new SmallShard();
+  shard.connect().deliver(produceFrame(1, [HERE], 1));
+  shard.settle();
+  assert.deepEqual(shard.rejections, ['a Produce request that names too many partitions; split it']);
 });

@@ -104,6 +104,10 @@ export class ProduceDistribution implements UnpackingRequest, PausedRequest {
       host.closeConnection(request, `a Produce request: ${TOO_MANY_LONG_NAMES}`);
       return true;
     }
+    if (walker.partitionCountTotal > PARTITIONS_MAX) {
+      host.closeConnection(request, 'a Produce request that names too many partitions; split it');
+      return true;
+    }
     request.acks = walker.acks;
     request.silent = walker.acks === 0;
     // Counts as one part, so that partitions that answer at once cannot complete the request while others are still to
@@ -427,3 +431,6 @@ const NO_MEMORY = "the batch finds no memory in the topic's compression.type; ra
 const TOPIC_IDS_FROM = 13;
 /** KIP-110: zstd is allowed from this version on. */
 const ZSTD_FROM = 7;
+
+/** More batches than fit into 100 MiB. Entries without records take six bytes, and would block the shard for seconds. */
+const PARTITIONS_MAX = 2_000_000;
