@@ -191,6 +191,8 @@ export class Follower extends Role {
       if (snapshot.endOffset <= replica.highWatermark) {
         return this.refuse(`it sends a snapshot that ends at offset ${snapshot.endOffset}, below the high watermark`);
       }
+      // The earlier watermark would make this replica seem caught up.
+      this.#leaderHighWatermark = -1;
       this.#download = { snapshot, position: 0 };
       return;
     }

@@ -208,7 +208,7 @@ test('a leader refuses parts of a snapshot that it does not have', () => {
   assert.equal(subject.ask({ ...fetch, epoch: 5 }).error, 'FENCED_LEADER_EPOCH');
 });
 
-test('a follower fetches again if its leader has replaced the snapshot by a newer one', () => {
+test('a follower that needs a snapshot is behind, and fetches again if its leader has replaced it', () => {
   const subject = new Subject();
   subject.ask({ kind: 'begin-epoch', leaderId: 2, epoch: 6, voter: me });
   let effects = subject.step({ kind: 'synced', endOffset: 2 });
@@ -220,7 +220,10 @@ test('a follower fetches again if its leader has replaced the snapshot by a newe
   const snapshot = { epoch: 5, endOffset: 100 };
   const known = { errorCode: ErrorCode.NONE, leaderId: 2, epoch: 6 };
   const rest = { highWatermark: 100, logStartOffset: 100, divergingEpoch: null, records: new Uint8Array(0) };
+  respond({ kind: 'fetch', ...known, ...rest, highWatermark: 0, snapshot: null });
+  assert.equal(subject.consensus.isCaughtUp, true);
   respond({ kind: 'fetch', ...known, ...rest, snapshot });
+  assert.equal(subject.consensus.isCaughtUp, false);
   assert.equal(sent().request.kind, 'fetch-snapshot');
   const none = { snapshot, bytes: -1, position: 0, part: new Uint8Array(0) };
   respond({ kind: 'fetch-snapshot', ...known, ...none, errorCode: ErrorCode.SNAPSHOT_NOT_FOUND });
