@@ -50,7 +50,10 @@ for (const [absence, name] of [
     using scenario = filled(name);
     const set = (ms: number): void => {
       const configs = [{ name, configOperation: 0, value: `${ms}` }];
-      askNode(scenario, scenario.node(2), ALTER, { resources: [{ resourceType: 2, resourceName: TOPIC, configs }] });
+      askNode(scenario, scenario.node(2), ALTER, {
+        resources: [{ resourceType: 2, resourceName: TOPIC, configs }],
+        validateOnly: false,
+      });
     };
     if (absence === 'frozen') scenario.node(3).pause(ABSENCE_MS);
     else cutOff(scenario);
