@@ -17,6 +17,7 @@ export function waitingThreads(self: number): Threads {
       return true;
     },
     notify: (words, index) => void Atomics.notify(words, index),
+    heap: () => ({ usedBytes: 0, limitBytes: Infinity }),
     spawnShard: () => {
       throw new Error('the benchmark cannot start shards');
     },

@@ -32,7 +32,7 @@ export interface ShardProgram {
 }
 
 const SHARD_HEAP_MB = 1000;
-/** Transactional ids may take so much before the heap grows for them. No shard reaches all its limits at once. */
+/** Transactional ids may take so much before the heap grows for them. */
 const TRANSACTIONS_MB = 256;
 
 /**
@@ -61,6 +61,11 @@ export function shardLimits(groupBytes: number, transactionBytes: number): Requi
 }
 
 export const keepsLoadOrder = process.arch === 'x64';
+
+function heap(): ReturnType<Threads['heap']> {
+  const statistics = process.getBuiltinModule('node:v8').getHeapStatistics();
+  return { usedBytes: statistics.used_heap_size, limitBytes: statistics.heap_size_limit };
+}
 
 /** Exit code of a worker whose event loop became empty although nobody called `exit`. */
 const unexpectedExitCode = 70;
@@ -91,6 +96,7 @@ export function createControlThreads(program: ShardProgram): ControlThreads {
   return {
     self: 0,
     keepsLoadOrder,
+    heap,
     prepare: (count) => {
       for (let thread = 1; thread <= count; thread++) prepared.set(thread, start(thread));
     },
@@ -123,6 +129,7 @@ export async function enterShardThread(): Promise<ShardStart> {
   const threads: Threads = {
     self: thread,
     keepsLoadOrder,
+    heap,
     spawnShard: () => assert(false, 'only control starts shards'),
     exit: () => {
       process.exitCode = 0;

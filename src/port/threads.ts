@@ -10,6 +10,8 @@ export interface Threads {
    * loaded, only the first and the last load then need `Atomics`.
    */
   readonly keepsLoadOrder: boolean;
+  /** Measures the heap of the calling thread. Garbage counts as used. */
+  heap(): { readonly usedBytes: number; readonly limitBytes: number };
   /**
    * Starts a shard. Control only. `boot` must be structured-cloneable; shared memory in it is shared, not copied.
    *

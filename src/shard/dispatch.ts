@@ -3,6 +3,7 @@ import { apiTable, NOT_SERVED, type ApiEntry } from '../api/table.ts';
 import type { DecodedShare, Request } from '../api/request.ts';
 import { rejectApiVersionsInExchange, respondToUnsupportedApiVersions } from '../api/18_api_versions.ts';
 import { logUnservedApi } from '../api/unserved.ts';
+import type { Threads } from '../port/threads.ts';
 import { ApiKey } from '../protocol/api_keys.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import { readRequestHeader, RequestHeader } from '../protocol/headers.ts';
@@ -10,6 +11,7 @@ import type { Arena } from '../shared-memory/arena.ts';
 import { counter, type CounterBlock } from '../shared-memory/counters.ts';
 import type { RequestCountBlock } from '../shared-memory/request_counts.ts';
 import type { StageWriter } from '../shared-memory/stages.ts';
+import { fitsIntoHeap } from './heap_check.ts';
 import { HeartbeatQueue } from './heartbeat_queue.ts';
 import type { Responses } from './network/responses.ts';
 import type { AppendRouter } from './append_routing.ts';
@@ -40,6 +42,7 @@ export class Dispatcher {
   readonly #counters: CounterBlock;
   readonly #requestCounts: RequestCountBlock;
   readonly #stage: StageWriter;
+  readonly #threads: Pick<Threads, 'heap'>;
   readonly #reader: ByteReader;
   readonly #loginWork: LoginWork;
   readonly #heartbeats = new HeartbeatQueue<Connection>();
@@ -62,6 +65,7 @@ export class Dispatcher {
     counters: CounterBlock,
     requestCounts: RequestCountBlock,
     stage: StageWriter,
+    threads: Pick<Threads, 'heap'>,
   ) {
     this.#arena = arena;
     this.#buffers = buffers;
@@ -73,6 +77,7 @@ export class Dispatcher {
     this.#counters = counters;
     this.#requestCounts = requestCounts;
     this.#stage = stage;
+    this.#threads = threads;
     this.#loginWork = new LoginWork(requests.clock);
     const { kernels } = requests;
     this.#reader = new ByteReader((bytes, start, end) => kernels.decodeText(bytes, start, end));
@@ -279,6 +284,8 @@ export class Dispatcher {
       }
     } else if (api.authorizer.isEnabled && this.#isTooEarly(connection, request, entry)) {
       api.closeConnection(request, describeEarlyRequest(entry, request.session.principal));
+    } else if (!isProduce && !fitsIntoHeap(length, this.#threads)) {
+      api.closeConnection(request, `${entry.name} of ${length} bytes while the heap was short of space; split it`);
     } else {
       // The share is chosen now, because an Envelope turns into the request that it carries.
       if (!isProduce) {

@@ -130,6 +130,7 @@ export function buildServing(options: ServingOptions, network: ShardNetwork, rep
     counters,
     requestCounts,
     memory.stage,
+    ports.threads,
   );
   return { dispatcher, requests, router, remoteAppends };
 }

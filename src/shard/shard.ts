@@ -38,6 +38,7 @@ import type { ChannelHandler } from '../shared-memory/channel.ts';
 import { counter } from '../shared-memory/counters.ts';
 import { stageNames, type StageName } from '../shared-memory/stages.ts';
 import { ThreadMemory } from '../shared-memory/thread_memory.ts';
+import { fitsIntoHeap } from './heap_check.ts';
 import type { AppendRouter, RemoteAppends } from './append_routing.ts';
 import type { Dispatcher } from './dispatch.ts';
 import { buildNetwork, type NetworkHost, type ShardNetwork } from './network/shard_network.ts';
@@ -143,7 +144,7 @@ export class Shard implements ChannelHandler {
       peer === thread ? null : memory.channel(peer),
     );
     const timer = new WorkTimer(memory.quotaBuckets, clock);
-    const execute = (call: ReceivedCall): void => timer.execute(call, this.#callDispatcher);
+    const execute = (call: ReceivedCall): void => this.#execute(call, timer);
     const calls = new ThreadCalls({ self: thread, channels, kernels, execute, wake });
     const ask: ThreadCalls['ask'] = (peer, header, write, answered) => calls.ask(peer, header, write, answered);
     this.#calls = calls;
@@ -290,6 +291,12 @@ export class Shard implements ChannelHandler {
     memory.flush();
     this.#count();
     this.#sleep(nowMs);
+  }
+
+  #execute(call: ReceivedCall, timer: WorkTimer): void {
+    // The shard that has received the request has checked only its own heap.
+    if (call.client !== null && !fitsIntoHeap(call.body.remaining, this.#ports.threads)) return call.fail();
+    timer.execute(call, this.#callDispatcher);
   }
 
   /** Adds what other objects have counted to the counters. */

@@ -176,6 +176,18 @@ test('a connection that closes while it waits for memory is forgotten', (t) => {
   equal(looks.mock.callCount(), 0);
 });
 
+test('with a nearly full heap, a long request ends its connection and a short one is served', () => {
+  const shard = new SmallShard();
+  for (const share of [0.95, 0.8]) {
+    shard.heap.usedBytes = share * shard.heap.limitBytes;
+    for (const count of [10, 10_000]) {
+      const topics = times(count, () => ({ name: '', partitions: [] }));
+      send(shard, frameOf(alterPartitionReassignmentsRequest, 0, 1, { topics }));
+    }
+  }
+  deepEqual([shard.calls.length, shard.rejections.length], [3, 1]);
+});
+
 test('a wait for memory is a stall until its request begins or its connection closes', (t) => {
   for (const isClosed of [false, true]) {
     const shard = new SmallShard();

@@ -115,6 +115,7 @@ export class SmallShard implements ChannelHandler {
   crowds = 0;
   readonly #responses: Responses;
   #seed = 0;
+  readonly heap = { usedBytes: 0, limitBytes: 2e9 };
   readonly #dispatcher: Dispatcher;
   readonly #other: ThreadMemory;
   readonly #control: ThreadMemory;
@@ -300,6 +301,7 @@ export class SmallShard implements ChannelHandler {
       memory.counters,
       memory.requestCounts,
       memory.stage,
+      { heap: () => this.heap },
     );
   }
 

@@ -284,6 +284,7 @@ class Explorer {
     const port: Threads = {
       self: thread,
       keepsLoadOrder: false,
+      heap: () => ({ usedBytes: 0, limitBytes: Infinity }),
       spawnShard: () => {
         throw new Error('a model cannot start threads');
       },

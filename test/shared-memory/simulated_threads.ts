@@ -11,6 +11,7 @@ export class SimulatedThreads {
   port(self: number): Threads {
     return {
       keepsLoadOrder: false,
+      heap: () => ({ usedBytes: 0, limitBytes: Infinity }),
       self,
       spawnShard: () => {
         throw new Error('no thread is started here');

@@ -115,6 +115,7 @@ export const KEEPS_LOAD_ORDER = process.arch === 'x64';
 export class NodeThreads implements Threads {
   readonly self: number;
   readonly keepsLoadOrder = KEEPS_LOAD_ORDER;
+  readonly heap = () => ({ usedBytes: 0, limitBytes: Infinity });
 
   constructor(self: number) {
     this.self = self;

@@ -10,6 +10,7 @@ export type ShardProgram = (thread: SimThread, boot: unknown) => void;
 export class SimThreads implements Threads {
   readonly self: number;
   readonly keepsLoadOrder = true;
+  readonly heap = () => ({ usedBytes: 0, limitBytes: Infinity });
   readonly #process: SimProcess;
   readonly #thread: SimThread;
   readonly #program: ShardProgram;
