@@ -1,6 +1,7 @@
 import type { CallHeader } from '../../calls/call_header.ts';
 import { executorOf, type Executor } from '../../calls/executor.ts';
 import { Call } from '../../calls/table.ts';
+import type { TopicConfig } from '../../config/node_config.ts';
 import { findCleanable, type CleanableRange } from '../../log/compaction/cleanable_range.ts';
 import { lastProducerBatchesIn, planCompaction, type CompactionPlan } from '../../log/compaction/compaction_plan.ts';
 import { compactedBytesMax } from '../../log/decompressor.ts';
@@ -31,6 +32,8 @@ interface Swap {
   done: number;
   /** True while the log replaces the next segments. */
   isRunning: boolean;
+  /** Monotonic time until which the next replacement waits for fresh configs. 0 if it does not wait. */
+  waitsUntilMs: number;
   readonly answer: AnswerReplace;
 }
 
@@ -77,7 +80,7 @@ export class LogCompactions {
 
   /** Monotonic time at which `tick` has something to do. */
   get nextTickMs(): number {
-    return this.#swaps.length === 0 || this.#swaps[0]!.isRunning ? Infinity : 0;
+    return this.#swaps.length === 0 || this.#swaps[0]!.isRunning ? Infinity : this.#swaps[0]!.waitsUntilMs;
   }
 
   /** Does what is due. Called once a turn. */
@@ -104,7 +107,11 @@ export class LogCompactions {
     if (!this.#isAsPlanned(replica, next.old)) return this.#endSwap(false, '');
     // A replica has left the ISR or was added since the plan. The next plan keeps what it may need.
     if (replica.compactionRemovesDeletions && lacksReplica(replica)) return this.#endSwap(false, '');
+    // A run can take hours, and an operator may have changed the configs to save its records.
+    if (keepsMore(replica.topicConfig, replica.configOfCompaction!)) return this.#endSwap(false, '');
+    if (!this.#host.mayRemoveRecords(replica)) return this.#awaitFreshConfigs(swap);
     const log = replica.log!;
+    swap.waitsUntilMs = 0;
     swap.isRunning = true;
     log.replaceSegments(next.old, (failure) => {
       swap.isRunning = false;
@@ -113,6 +120,13 @@ export class LogCompactions {
       else if (this.#swaps[0] === swap) this.#endSwap(false, failure.kind === 'refused' ? '' : failure.toString());
       if (log.failure !== null && this.#isOurs(replica)) this.#host.fail(replica, log.failure);
     });
+  }
+
+  /** Every change of the metadata puts the configs in doubt for a moment, which must not waste the run. */
+  #awaitFreshConfigs(swap: Swap): void {
+    const nowMs = this.#clock.monotonicMs();
+    swap.waitsUntilMs ||= nowMs + CONFIGS_WAIT_MS;
+    if (nowMs >= swap.waitsUntilMs) this.#endSwap(false, '');
   }
 
   #endSwap(isReplaced: boolean, why: string): void {
@@ -201,6 +215,7 @@ export class LogCompactions {
       const made = planCompaction(log, range, { deleteRetentionMs, keepsDeletions }, unpacking, lastProducerBatches);
       replica.segmentsInCompaction = log.segments.slice(0, made.segments.length);
       replica.producersInCompaction = producers;
+      replica.configOfCompaction = replica.topicConfig;
       this.#endPlan(made);
     };
     if (replica.leader === null) log.flush(plan);
@@ -219,7 +234,7 @@ export class LogCompactions {
 
   #replace(replica: Replica | null, request: ReplaceRequest, answer: AnswerReplace): void {
     if (replica !== null && this.#isAllAsPlanned(replica)) {
-      this.#swaps.push({ replica, request, done: 0, isRunning: false, answer });
+      this.#swaps.push({ replica, request, done: 0, isRunning: false, waitsUntilMs: 0, answer });
       return this.#host.wake();
     }
     if (replica !== null) this.#end(replica, '');
@@ -263,6 +278,15 @@ function lacksReplica({ leadership: { replicas, isr } }: Replica): boolean {
   return replicas.some((nodeId) => !isr.includes(nodeId));
 }
 
+/** Returns whether the present configs protect records that a compaction by the planned ones can remove. */
+function keepsMore(present: TopicConfig, planned: TopicConfig): boolean {
+  return (
+    !present.cleanupPolicy.includes('compact') ||
+    present.minCompactionLagMs > planned.minCompactionLagMs ||
+    present.deleteRetentionMs > planned.deleteRetentionMs
+  );
+}
+
 /** Returns whether a truncation is under way, or has replaced these producers of the log. */
 function wasTruncated(log: PartitionLog, producers: LogProducers): boolean {
   return log.isTruncating || log.producers !== producers;
@@ -284,5 +308,6 @@ function encodable(plan: CompactionPlan) {
 
 const NOT_COMPACTED =
   'a log could not be compacted and will be tried again; check the free space of its disk, and the limit of open files';
+const CONFIGS_WAIT_MS = 1000;
 /** For so long after an attempt without progress, a log is compacted only if no other is due. */
 const YIELD_MS = 10 * 60_000;

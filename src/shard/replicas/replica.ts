@@ -87,6 +87,8 @@ export class Replica {
   segmentsInCompaction: readonly Readonly<Segment>[] | null = null;
   /** The producers of the log when that compaction was planned. They reveal a truncation since. */
   producersInCompaction: LogProducers | null = null;
+  /** The configs by which the last compaction was planned. */
+  configOfCompaction: TopicConfig | null = null;
   /** True if that compaction may remove tombstones and markers. */
   compactionRemovesDeletions = false;
   /** True if a compaction has failed and would fail again with the same configs. */

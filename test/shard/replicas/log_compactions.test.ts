@@ -58,7 +58,7 @@ function planned(isr = [1, 2], duringFlush?: (machine: LogMachine, log: Partitio
 
 /** Asks for the replacement of each planned segment. */
 function beginReplacing(isr?: number[]) {
-  const { owner, calls, target, replica, keepsDeletions, running, recoveryPoints } = planned(isr);
+  const { machine, owner, calls, target, replica, keepsDeletions, running, recoveryPoints } = planned(isr);
   const request = { replaced: [0, 1, 2].map((base) => ({ old: [base] })), cleanedTo: 3 };
   const responses: unknown[] = [];
   calls.ask(
@@ -67,7 +67,8 @@ function beginReplacing(isr?: number[]) {
     (writer) => codecOf(replaceRequest).encode(writer, 0, request),
     (reader) => responses.push(codecOf(replaceResponse).decode(reader!, 0)),
   );
-  return { owner, replica, keepsDeletions, running, responses, cleanedTo: () => recoveryPoints.cleanedOffset(SLOT) };
+  const cleanedTo = (): number => recoveryPoints.cleanedOffset(SLOT);
+  return { machine, owner, replica, keepsDeletions, running, responses, cleanedTo };
 }
 
 test('segments are replaced in order, one group after the other, and the log then counts as compacted', () => {
@@ -152,6 +153,34 @@ test('no plan is made if the topic stops being compacted during the flush', () =
   assert.equal(replica.segmentsInCompaction, null);
 });
 
+test('a run is given up if the configs have been changed to keep more records (I12)', () => {
+  for (const [change, goesOn] of [
+    [{ cleanupPolicy: ['delete'] as string[] }, false],
+    [{ minCompactionLagMs: 1 }, false],
+    [{ deleteRetentionMs: 1 }, false],
+    [{ maxMessageBytes: 2_000_000 }, true],
+  ] as const) {
+    const { owner, replica, running, responses } = beginReplacing();
+    replica.topicConfig = { ...replica.topicConfig, ...change };
+    owner.tick();
+    assert.deepEqual([running.length, responses], goesOn ? [1, []] : [0, [{ isReplaced: false }]]);
+  }
+});
+
+test('a run outlasts a short doubt about the configs, but replaces nothing during a long one (I12)', () => {
+  const { machine, owner, replica, running, responses } = beginReplacing();
+  for (const isShort of [true, false]) {
+    replica.hasFreshConfigs = false;
+    owner.tick();
+    assert.equal(owner.nextTickMs, machine.clock.monotonicMs() + 1000);
+    machine.world.runFor(1001);
+    replica.hasFreshConfigs = isShort;
+    owner.tick();
+    if (isShort) running[0]!.end(null);
+  }
+  assert.deepEqual([running.length, responses], [1, [{ isReplaced: false }]]);
+});
+
 function compactionsOf(machine: LogMachine, log: PartitionLog) {
   const { clock, row } = machine;
   const topicConfig = {
@@ -175,10 +204,11 @@ function compactionsOf(machine: LogMachine, log: PartitionLog) {
     failure: null as LogFailure | null,
     segmentsInCompaction: null,
     cannotBeCompacted: false,
+    hasFreshConfigs: true,
   };
   const recoveryPoints = new RecoveryPoints(new SharedArrayBuffer(recoveryPointsBytes(2)));
   const owner = new LogCompactions(clock, recoveryPoints, {
-    mayRemoveRecords: () => true,
+    mayRemoveRecords: () => replica.hasFreshConfigs,
     all: () => [replica as unknown as Replica].values(),
     bySlot: () => replica as unknown as Replica,
     fail: (_, failure) => assert.fail(failure.toString()),
