@@ -33,7 +33,7 @@ export class Follower extends Role {
   /** The fetch timeout with some jitter, so that the voters do not lose patience together and split their votes. */
   readonly #patienceMs: number;
   #wasBusy = false;
-  /** The watermark in the leader's last response, or -1. */
+  /** The watermark in the leader's last response. -1 until a response with that watermark continues this log. */
   #leaderHighWatermark = -1;
   /** The snapshot that this replica fetches instead of the log, and the position of the next part. */
   #download: { readonly snapshot: EpochEnd; position: number } | null = null;
@@ -78,6 +78,8 @@ export class Follower extends Role {
 
   override responded(from: number, response: QuorumResponse): void {
     if (from !== this.#leaderId) return;
+    // A bad link can pass samples and no records for a long time. This replica must not seem caught up meanwhile.
+    if (response.kind === 'fetch' && response.highWatermark > this.#leaderHighWatermark) this.#leaderHighWatermark = -1;
     if (response.kind === 'fetch' && this.#needsSample) this.#sampled(response);
     else if (response.kind === 'fetch') this.#fetched(response);
     else if (response.kind === 'fetch-snapshot') this.#fetchedSnapshot(response);

@@ -232,6 +232,27 @@ test('a follower that needs a snapshot is behind, and fetches again if its leade
   assert.equal(sent().request.kind, 'fetch');
 });
 
+test('a follower whose fetches fail is behind once a sample shows a higher watermark', () => {
+  const subject = new Subject();
+  subject.ask({ kind: 'begin-epoch', leaderId: 2, epoch: 6, voter: me });
+  let effects = subject.step({ kind: 'synced', endOffset: 2 });
+  const sent = () => ({ from: 2, number: effects.find((effect) => effect.kind === 'send')!.number });
+  const known = { errorCode: ErrorCode.NONE, leaderId: 2, epoch: 6 };
+  const rest = { logStartOffset: 0, divergingEpoch: null, snapshot: null };
+  const respond = (highWatermark: number, records: Uint8Array): void => {
+    const response = { kind: 'fetch', ...known, ...rest, highWatermark, records } as const;
+    effects = subject.step({ kind: 'response', ...sent(), response });
+  };
+  respond(2, new Uint8Array(0));
+  subject.log.committedOffset = 2;
+  for (const highWatermark of [2, 3]) {
+    subject.step({ kind: 'no-response', ...sent(), isUnreachable: false });
+    effects = subject.step({ kind: 'tick' }, subject.consensus.nextMs);
+    respond(highWatermark, subject.log.read(1, 1));
+    assert.deepEqual([subject.consensus.disagreement, subject.consensus.isCaughtUp], [null, highWatermark === 2]);
+  }
+});
+
 test('no replica asks for more than 8 MiB at once, or sends more', () => {
   const most = 8 * 1024 * 1024;
   const maxBytes = 0x7fff_ffff;
