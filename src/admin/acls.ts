@@ -60,7 +60,9 @@ export async function deleteAcls(cluster: ClusterClient, acls: readonly Acl[]): 
 
 /** Returns a text with all parts of an ACL, by which ACLs are sorted and told apart. */
 export function aclKey({ principal, resourceType, resourceName, pattern, permission, operation, host }: Acl): string {
-  return JSON.stringify([principal, resourceType, resourceName, pattern, permission, operation, host]);
+  const parts = [principal, resourceType, resourceName, pattern, permission, operation, host];
+  // A name can contain the separator, so the lengths keep keys apart. Escapes could take six times the memory.
+  return [...parts, principal.length, resourceName.length].join('\0');
 }
 
 type Coded = Pick<Acl, 'principal' | 'resourceName' | 'host'> &
