@@ -84,8 +84,8 @@ export function forwardedHandler<Q extends Fields, R extends Fields>(call: Forwa
       if (ownResponse !== null) return respondInSteps(request, host, kind.response, ownResponse);
       // A client of the controller listener must find the active controller itself, so that requests cannot loop.
       const onlyThisNode = host.node.isControllerListener(request.origin.listener);
-      const isOfClient = !onlyThisNode || request.envelopeId !== null;
-      if (isOfClient && isTooLong(received, reader)) {
+      // The API decides, not the listener, because every user that can log in there may send these to a controller.
+      if (apiTable.get(apiKey)!.onClients && isTooLong(received, reader)) {
         return host.closeConnection(request, `a ${kind.name} request that names too much for one decision; split it`);
       }
       if (kind.route !== 'active controller' && !isPermittedHere(request, host)) {

@@ -443,11 +443,13 @@ test('most of a crowd stay at their first step, and another API does not wait fo
   deepEqual(new Set(done), new Set([10]));
 });
 
-test('a request that would keep control busy for many seconds is not passed on', () => {
-  const shard = new SmallShard();
+test('a request that would keep control busy for many seconds is not passed on, on any listener', () => {
   const topicPartitions = times(150_001, () => ({ topic: '', partitions: [] }));
-  send(shard, frameOf(electLeadersRequest, 2, 1, { topicPartitions }));
-  deepEqual([shard.calls.length, shard.rejections.length], [0, 1]);
+  for (const listener of [0, CONTROLLER_LISTENER]) {
+    const shard = new SmallShard();
+    send(shard, frameOf(electLeadersRequest, 2, 1, { topicPartitions }), listener);
+    deepEqual([shard.calls.length, shard.rejections.length], [0, 1]);
+  }
 });
 
 test('only a few requests for all elections or reassignments wait for the controller', (t) => {
