@@ -72,6 +72,7 @@ export class DelegationTokens {
     if (request.renewers.some(({ principalType }) => principalType !== 'User')) {
       return rejection(ErrorCode.INVALID_PRINCIPAL_TYPE);
     }
+    if (request.renewers.length > RENEWERS_MAX) return rejection(ErrorCode.POLICY_VIOLATION);
     const renewers = request.renewers.map(principalOf);
     if (!hasSpace(image, owner, [owner, requester, ...renewers])) return rejection(ErrorCode.POLICY_VIOLATION);
     if (this.#idByHmac.size > 2 * TOKENS_MAX) this.#follow(image.tokens.tokens);
@@ -193,5 +194,7 @@ const NEVER = BigInt(Number.MAX_SAFE_INTEGER);
 const HMAC_BYTES = 64;
 const TOKENS_MAX = 50_000;
 const TOKENS_OF_OWNER_MAX = 10_000;
+/** A renewer with a short name takes several times as much memory as its characters. */
+const RENEWERS_MAX = 50;
 /** Of the owner, the requester and the renewers of a token together. */
 const PRINCIPAL_CHARACTERS_MAX = 2048;

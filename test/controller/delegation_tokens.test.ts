@@ -120,7 +120,9 @@ test('no token is created without a secret key, for other renewers than users, o
   const { create, image } = setUp();
   equal(create(0, renewer('ops', 'Group')), 'INVALID_PRINCIPAL_TYPE');
   equal(create(0, renewer('x'.repeat(2048))), 'POLICY_VIOLATION');
-  create(0);
+  const renewers = Array.from({ length: 51 }, () => ({ principalType: 'User', principalName: 'x' }));
+  equal(create(0, { renewers }), 'POLICY_VIOLATION');
+  equal(create(0, { renewers: renewers.slice(1) }), 300n);
   const token = image.tokens.tokens.get('a')!;
   for (let at = 1; at < 10_000; at++) image.tokens.set({ ...token, tokenId: String(at) });
   equal(create(0, {}, 'b'), 'POLICY_VIOLATION');
