@@ -50,9 +50,9 @@ export class ClusterClients {
     this.#network = withShortcut(createNetwork({ descriptorsInUseMax: descriptorsForApi(descriptorLimit()) }), node);
   }
 
-  /** Returns a new client with the identity of the node. */
-  ofNode(): ClusterClient {
-    return this.#open(`millrace-${this.#node.config.nodeId}`, undefined);
+  /** Returns a new client with the identity of the node. Without `checksHeap`, it must ask only for small responses. */
+  ofNode({ checksHeap = true } = {}): ClusterClient {
+    return this.#open(`millrace-${this.#node.config.nodeId}`, undefined, checksHeap);
   }
 
   /** Returns where each registered broker is. */
@@ -98,7 +98,7 @@ export class ClusterClients {
     return kept;
   }
 
-  #open(clientId: string, actsAs: Link['actsAs']): ClusterClient {
+  #open(clientId: string, actsAs: Link['actsAs'], checksHeap = true): ClusterClient {
     const { clock, kernels } = this.#host;
     const { brokers } = this.#node.image().cluster;
     const links = this.#links;
@@ -132,7 +132,7 @@ export class ClusterClients {
       checksClusterId: true,
       clusterId: this.#node.boot.clusterId,
       requestTimeoutMs: REQUEST_TIMEOUT_MS,
-      mayDecode: (apiKey, bytes) => hasHeapFor(decodedBytes(apiKey, bytes)),
+      mayDecode: (apiKey, bytes) => !checksHeap || hasHeapFor(decodedBytes(apiKey, bytes)),
       explain: ({ failure, why }, apiName, timeoutMs) =>
         failure === 'timed-out' ? `has not answered ${apiName} within ${timeoutMs} ms` : `cannot be asked: ${why}`,
     });

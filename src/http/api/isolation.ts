@@ -53,7 +53,8 @@ export class Isolation {
 
   async #ask(nodeId: number, endpoint: Endpoint): Promise<void> {
     if (this.#asking.has(nodeId)) return;
-    using cluster = this.#clients.ofNode();
+    // A refused response would count as silence, and deleted users would stay in.
+    using cluster = this.#clients.ofNode({ checksHeap: false });
     this.#asking.add(nodeId);
     cluster.learn(nodeId, endpoint);
     const told = await orFailure(cluster.ask(nodeId, DESCRIBE_STALLS, { ofAllNodes: false }));

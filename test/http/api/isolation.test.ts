@@ -1,8 +1,14 @@
 import { equal, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
+import v8 from 'node:v8';
+import { ClusterClient } from '../../../src/admin/cluster_client.ts';
 import { Isolation } from '../../../src/http/api/isolation.ts';
 import type { ApiHost } from '../../../src/http/api/route.ts';
+import { ApiKey } from '../../../src/protocol/api_keys.ts';
+import { resolveNode } from '../../config/sources.ts';
+import { simKernels } from '../../simulation/ports/sim_kernels.ts';
 import { ManualClock } from '../manual_clock.ts';
+import { imageWithBroker } from '../small_server.ts';
 
 test('a node without controllers refuses only while it lacks metadata that another broker has told of', async () => {
   const clock = new ManualClock();
@@ -25,4 +31,14 @@ test('a node without controllers refuses only while it lacks metadata that anoth
   }
   node.metadataEnd = 11;
   await isolation.check();
+});
+
+test('a nearly full heap does not hide newer metadata', async (t) => {
+  t.mock.method(v8, 'getHeapStatistics', () => ({ used_heap_size: 9e8, heap_size_limit: 1e9 }));
+  t.mock.method(ClusterClient.prototype, 'ask', function (this: ClusterClient) {
+    return Promise.resolve({ appliedEnd: this.options.mayDecode!(ApiKey.Metadata, 10_000) ? 11 : -1 });
+  });
+  const node = { isOutOfTouch: true, metadataEnd: 10, config: resolveNode(''), boot: {}, image: imageWithBroker };
+  const isolation = new Isolation({ node, clock: new ManualClock(), kernels: simKernels } as unknown as ApiHost);
+  await rejects(isolation.check(), { status: 503, message: /use node 7/ });
 });
