@@ -20,6 +20,8 @@ export class Isolation {
   /** The end of the newest metadata that another broker has told. */
   #newest = { nodeId: -1, appliedEnd: -1 };
   #askedMs = -Infinity;
+  /** When a question last failed for lack of file descriptors. Clients can cause that, so it is no sign of an outage. */
+  #unaskedMs = -Infinity;
   #firstRound: Promise<unknown> = Promise.resolve();
 
   constructor(host: Host, clients = new ClusterClients(host, host.node)) {
@@ -27,7 +29,7 @@ export class Isolation {
     this.#clients = clients;
   }
 
-  /** Rejects while this node is out of touch with the controllers, and another broker has newer metadata. */
+  /** Rejects while this node is out of touch with the controllers, and another broker has newer metadata, or was not asked. */
   async check(): Promise<void> {
     const why = await this.problem();
     if (why !== null) throw new HttpError(503, why);
@@ -47,7 +49,7 @@ export class Isolation {
     }
     await this.#firstRound;
     const { nodeId, appliedEnd } = this.#newest;
-    if (appliedEnd <= node.metadataEnd) return null;
+    if (appliedEnd <= node.metadataEnd) return clock.monotonicMs() - this.#unaskedMs < DOUBT_MS ? UNASKED : null;
     return `this node is cut off from the controllers, and its metadata is old; use node ${nodeId}`;
   }
 
@@ -59,6 +61,7 @@ export class Isolation {
     cluster.learn(nodeId, endpoint);
     const told = await orFailure(cluster.ask(nodeId, DESCRIBE_STALLS, { ofAllNodes: false }));
     this.#asking.delete(nodeId);
+    if (told instanceof AdminError && /E[MN]FILE/.test(told.message)) this.#unaskedMs = this.#host.clock.monotonicMs();
     if (told instanceof AdminError || told.appliedEnd <= this.#newest.appliedEnd) return;
     this.#newest = { nodeId, appliedEnd: told.appliedEnd };
   }
@@ -68,3 +71,7 @@ const ROUND_MS = 1000;
 /** A request waits for a new round if the last one is this old. */
 const KNOWN_MS = 5000;
 const WAIT_MS = 1000;
+/** After this time, a further round has ended, or the request waits for one. */
+const DOUBT_MS = 2 * KNOWN_MS;
+const UNASKED =
+  'this node is cut off from the controllers, and lacks the file descriptors to check its metadata; use another node';

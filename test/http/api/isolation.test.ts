@@ -1,6 +1,7 @@
 import { equal, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import v8 from 'node:v8';
+import { AdminError } from '../../../src/admin/admin_error.ts';
 import { ClusterClient } from '../../../src/admin/cluster_client.ts';
 import { Isolation } from '../../../src/http/api/isolation.ts';
 import type { ApiHost } from '../../../src/http/api/route.ts';
@@ -41,4 +42,15 @@ test('a nearly full heap does not hide newer metadata', async (t) => {
   const node = { isOutOfTouch: true, metadataEnd: 10, config: resolveNode(''), boot: {}, image: imageWithBroker };
   const isolation = new Isolation({ node, clock: new ManualClock(), kernels: simKernels } as unknown as ApiHost);
   await rejects(isolation.check(), { status: 503, message: /use node 7/ });
+});
+
+test('a node without controllers refuses while it lacks descriptors, but not because a broker is down', async (t) => {
+  const failures = ['EMFILE', 'ECONNREFUSED'].map((why) => new AdminError('unavailable', `cannot be asked: ${why}`));
+  t.mock.method(ClusterClient.prototype, 'ask', () => Promise.reject(failures.shift()!));
+  const clock = new ManualClock();
+  const node = { isOutOfTouch: true, metadataEnd: 10, config: resolveNode(''), boot: {}, image: imageWithBroker };
+  const isolation = new Isolation({ node, clock, kernels: simKernels } as unknown as ApiHost);
+  await rejects(isolation.check(), { status: 503, message: /file descriptors/ });
+  clock.pass(60_000);
+  await isolation.check();
 });
