@@ -29,6 +29,7 @@ export class MetadataLease {
   }
 }
 
+/** Judges by the leader's last response, however old that is. */
 export function contactOf({ isSoleVoter, isLed, hasNewStart, consensus }: QuorumMember): MetadataContact {
   if (isSoleVoter) return 'sole voter';
   return isLed && !hasNewStart && consensus.isCaughtUp && consensus.isSynced ? 'caught up' : 'behind';

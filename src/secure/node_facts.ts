@@ -54,7 +54,7 @@ export function readNodeFacts(ports: StoragePorts, config: NodeConfig): NodeFact
   };
 }
 
-/** Whether a node without a membership file is new. It may also have lost that file, or its whole metadata directory. */
+/** Whether a node without a membership file is new, rather than a member that has lost the file or its metadata directory. */
 function mustJoin(ports: StoragePorts, config: NodeConfig): boolean {
   const inspected = inspectDirectories(ports, directoriesOf(config));
   if (typeof inspected === 'string') return false;
