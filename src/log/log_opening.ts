@@ -516,7 +516,8 @@ export class LogOpening {
   #recovered(scanner: BatchScanner, previousEnd: number): boolean {
     const { recoveryPoint } = this.#options;
     if (scanner.lastOffset >= recoveryPoint) {
-      if (previousEnd < Math.min(scanner.baseOffset, recoveryPoint) && this.#gaps.isCompacted() !== true) return false;
+      const skipsSynced = previousEnd < scanner.baseOffset && this.#expectsSyncedBatchAt(previousEnd);
+      if (skipsSynced && this.#gaps.isCompacted() !== true) return false;
       this.report.scannedBatches++;
       this.report.scannedBytes += scanner.bytes;
     }
@@ -534,9 +535,13 @@ export class LogOpening {
    */
   #isOffsetRaised(file: File, size: number, previousEnd: number, nextSegment: number): boolean {
     const { baseOffset, lastOffset, position, bytes } = this.#scanner;
-    if (baseOffset === previousEnd || previousEnd < this.#options.recoveryPoint) return false;
+    if (baseOffset === previousEnd || this.#expectsSyncedBatchAt(previousEnd)) return false;
     const following = position + bytes < size ? storedOffsetAt(file, position + bytes) : nextSegment;
     return following === previousEnd + lastOffset + 1 - baseOffset;
+  }
+
+  #expectsSyncedBatchAt(offset: number): boolean {
+    return offset < this.#options.recoveryPoint && !this.#gaps.mayContainRecoveryPoint;
   }
 
   #newSegment(base: number): Segment {

@@ -70,6 +70,15 @@ export class SegmentGaps {
     return new LogFailure('missing', directory, detail);
   }
 
+  /**
+   * Whether the recovery point may lie between two batches of a sound log. Apache Kafka raises it to the log start, which
+   * DeleteRecords can put into a gap. All offsets below it are deleted then, so no synced record is missing.
+   */
+  get mayContainRecoveryPoint(): boolean {
+    const { recoveryPoint, logStartOffset, config } = this.#options;
+    return recoveryPoint <= logStartOffset && config.isOfTopic && !this.#names.includes(onlyMillraceName);
+  }
+
   /** Returns whether the segment at `next` may follow one that ends at `from`. `lastBase` is that of the last segment. */
   isNormal(from: number, next: number, lastBase: number): boolean | LogFailure {
     const { recoveryPoint } = this.#options;

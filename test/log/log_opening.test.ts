@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { LogFailure, type LogFailureKind } from '../../src/log/log_failure.ts';
 import type { LogConfig } from '../../src/log/log_config.ts';
+import { onlyMillraceName } from '../../src/log/new_log.ts';
 import type { PartitionLog } from '../../src/log/partition_log.ts';
 import { ReadPosition, TimestampResult } from '../../src/log/read_position.ts';
 import { realCodecs } from '../platform/real_codecs.ts';
@@ -232,6 +233,25 @@ test('a recovery point inside a batch cuts nothing (Apache Kafka sets it so afte
       reopened.close(false);
     }
   }
+});
+
+test('a recovery point in a gap is accepted only where Apache Kafka has raised it to the log start', () => {
+  const open = (offsets: number[], logStartOffset: number, isOfKafka = true): PartitionLog | LogFailure => {
+    const machine = new LogMachine(1);
+    machine.open(config).close(false);
+    machine.restart();
+    if (isOfKafka) machine.disk.unlink(`${directory}/${onlyMillraceName}`);
+    else machine.put(`${directory}/${onlyMillraceName}`, new Uint8Array(0));
+    machine.put(
+      pathOf(0, '.log'),
+      concatenated(offsets.map((baseOffset) => makeBatch({ baseOffset, timestamps: [1] }))),
+    );
+    return machine.tryOpen({ ...config, isOfTopic: true }, { recoveryPoint: 5, logStartOffset });
+  };
+  assert.equal(succeeded(open([0, 9, 10], 5)).logEndOffset, 11);
+  assert.ok(open([0, 9, 10], 4) instanceof LogFailure, 'offset 4 was synced, and is not deleted');
+  assert.ok(open([0, 9, 2], 5) instanceof LogFailure, 'the next batch shows that offset 9 is damaged');
+  assert.ok(open([0, 9], 5, false) instanceof LogFailure, 'only Millrace has written the log');
 });
 
 test('a missing or shortened segment in the middle is a failure, not a shorter log', () => {
