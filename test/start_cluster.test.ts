@@ -2,7 +2,7 @@ import { deepEqual, equal, match, notEqual, ok, rejects, throws } from 'node:ass
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { mkdtemp, readdir, rm } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -168,4 +168,16 @@ test('the log has the lines of all nodes, and a node that dies by itself is repo
   match((await warned)[0].message, /^node 2 of the cluster has ended by itself/);
   equal(cluster.nodes[1]!.state, 'failed');
   ok(lines.some((line) => /^2 .* node 1 leads the cluster .*\n$/.test(line)));
+});
+
+test('an emptied first node gets the cluster id of the next', limited, async (t) => {
+  const dataDirectory = await mkdtemp(join(tmpdir(), 'millrace-kept-'));
+  t.after(() => rm(dataDirectory, { recursive: true }));
+  const fileOf = (id: number): string => join(dataDirectory, `node-${id}`, 'meta.properties');
+  for (const id of [1, 2, 3]) await mkdir(join(dataDirectory, `node-${id}`));
+  await writeFile(fileOf(2), 'version=1\nnode.id=2\ncluster.id=OneBrokerOneBroker000A\n');
+  // This node ends the start before any process runs.
+  await writeFile(fileOf(3), 'version=1\nnode.id=3\ncluster.id=TwoBrokersTwoBrokers0A\n');
+  await rejects(startCluster({ nodes: 3, dataDirectory }), /node-3/);
+  match(await readFile(fileOf(1), 'utf8'), /OneBrokerOneBroker000A/);
 });

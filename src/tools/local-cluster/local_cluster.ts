@@ -318,10 +318,14 @@ async function checkStoredNodes(dataDirectory: string, nodes: number): Promise<v
 /** Formats new directories, and returns the cluster's id. */
 function format(plans: readonly NodePlan[], machine: LocalMachine): string {
   const { ports } = machine.format();
-  const stored = readMetaProperties(ports, plans[0]!.dataDirectory);
-  if (typeof stored === 'string') throw new Error(stored);
-  // Formatting reports the error of a disk.
-  const clusterId = stored === null || stored instanceof DiskError ? newUuid(ports.entropy) : stored.clusterId;
+  // Any node's directory may have been emptied, also the first.
+  const storedIds = plans.flatMap(({ dataDirectory }) => {
+    const stored = readMetaProperties(ports, dataDirectory);
+    if (typeof stored === 'string') throw new Error(stored);
+    // Formatting reports the error of a disk.
+    return stored === null || stored instanceof DiskError ? [] : [stored.clusterId];
+  });
+  const clusterId = storedIds[0] ?? newUuid(ports.entropy);
   for (const { config } of plans) {
     const outcome = formatNode(ports, config, {
       clusterId,
