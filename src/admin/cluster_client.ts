@@ -40,6 +40,8 @@ type Body<Request extends Fields> = Encodable<Message<Request>> | ((version: num
  */
 export class ClusterClient implements Disposable {
   readonly options: ClusterOptions;
+  /** Number of responses that `mayDecode` has refused. To `gather`, their brokers look unavailable. */
+  refusedResponses = 0;
   readonly #peers: Peers;
   readonly #versions = new Map<number, Promise<ServedVersions>>();
   /** Rejects each call that waits. */
@@ -252,6 +254,7 @@ export class ClusterClient implements Disposable {
       this.#timer.plan();
     });
     if (!('failure' in outcome)) return outcome;
+    if (outcome.cause === 'no-memory') this.refusedResponses++;
     this.#versions.delete(nodeId);
     if (this.#known.delete(nodeId)) this.#known.add(nodeId);
     const why = this.options.explain(outcome, apiName(apiKey), timeoutMs);

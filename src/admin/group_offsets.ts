@@ -53,7 +53,12 @@ export function committedOffsets(cluster: ClusterClient, id: string): Promise<Co
 /** Commits exactly these offsets for a group without members. It creates the group if necessary. */
 export async function setOffsets(cluster: ClusterClient, { id, offsets }: GroupOffsets): Promise<GroupOffsets> {
   for (const { topic } of offsets) checkedName(topic);
+  const { refusedResponses } = cluster;
   const epochs = await epochsBefore(cluster, offsets);
+  // A leader that is down must not prevent the commit. A passing lack of memory is no reason to go without its epochs.
+  if (cluster.refusedResponses > refusedResponses) {
+    throw new AdminError('unavailable', 'no offset was set, because this node lacks memory at the moment; try again');
+  }
   const topics = byTopic(offsets, (one) => ({
     partitionIndex: one.partition,
     committedOffset: one.offset,

@@ -40,3 +40,16 @@ test('an offset of 2^63 - 1, which Apache Kafka can return, keeps every digit', 
   const offsets = await fetchOffsets(cluster as unknown as ClusterClient, 1, ['g']);
   deepEqual(offsets.get('g'), [{ topic: 't', partition: 3, committed: 2n ** 63n - 1n, leaderEpoch: -1 }]);
 });
+
+test('no offset is committed without its epoch only because memory was short', async () => {
+  const cluster = {
+    refusedResponses: 0,
+    metadata: () => ({ topics: [] }),
+    gather() {
+      this.refusedResponses++;
+      return { missing: [] };
+    },
+  };
+  const request = { id: 'g', offsets: [{ topic: 't', partition: 0, offset: 1 }] };
+  await rejects(setOffsets(cluster as unknown as ClusterClient, request), { kind: 'unavailable' });
+});

@@ -20,7 +20,7 @@ import { Viewers } from './viewers.ts';
 export class SharedSurvey {
   trends = new LagTrends();
   viewers = new Viewers();
-  /** Null until the nodes have been asked. */
+  /** Null while the stalls are not known. */
   stalls: Stalls | null = null;
   /** The newest first. */
   events: readonly ClusterEvent[] = [];
@@ -144,8 +144,7 @@ export class SharedSurvey {
   /** It has rounds of its own, because the response takes three seconds if a node is silent. */
   async #watchStalls(cluster: ClusterClient): Promise<never> {
     for (;;) {
-      // The main rounds report a broker that does not answer.
-      this.stalls = await cluster.askAny(DESCRIBE_STALLS, { ofAllNodes: true }).catch(() => NO_STALLS);
+      this.stalls = await stallsOf(cluster);
       await cluster.pause(STALLS_PAUSE_MS);
     }
   }
@@ -154,6 +153,13 @@ export class SharedSurvey {
     const why = await this.#host.node.whyUnreadable(this.#host.clock);
     if (why !== null) throw new AdminError('unavailable', why);
   }
+}
+
+/** Asks for the stalls of all nodes. Returns null if the response is lost or finds no memory, because it may have some. */
+export function stallsOf(cluster: ClusterClient): Promise<Stalls | null> {
+  return cluster
+    .askAny(DESCRIBE_STALLS, { ofAllNodes: true })
+    .catch((error: unknown) => (error instanceof AdminError && error.kind === 'unavailable' ? null : NO_STALLS));
 }
 
 const NO_STALLS: Stalls = { stalls: [], silentNodes: [] };
