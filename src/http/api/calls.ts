@@ -98,7 +98,7 @@ export class Calls {
         throw new HttpError(503, isChange ? `${TOO_LATE}; the change may still take effect` : TOO_LATE);
       }
       // A slow client holds its response for long, so that is kept outside the heap, and counted.
-      const body = quota.charge(() => Buffer.from(`${jsonText(output ?? {})}\n`));
+      const body = quota.charge(() => Buffer.from(`${jsonText(output ?? {}, { isChange })}\n`));
       if (!isChange) caller.whenSent(this.#responses.take(principal, Math.min(body.length, RESPONSE_BYTES_MAX.ofUser)));
       return new Response(body, { headers: { 'content-type': 'application/json' } });
     } finally {

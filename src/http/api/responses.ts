@@ -17,10 +17,12 @@ export function json(body: unknown, status = 200, headers: Readonly<Record<strin
 }
 
 /** The text is safe in a terminal, where curl may print it. Throws if it would be too large. */
-export function jsonText(value: unknown): string {
+export function jsonText(value: unknown, { isChange = false } = {}): string {
   // A long name that a client has chosen can appear in every row. A text that exceeds the heap would end the process.
   const length = JSON_LENGTH_MAX - spaceAfter(value, JSON_LENGTH_MAX);
   if (length > JSON_LENGTH_MAX) {
+    // A status of 400 would say that nothing has changed.
+    if (isChange) throw new HttpError(503, 'the request was carried out, but its response would be too large');
     throw new HttpError(400, 'the response would be too large; ask for less, or use the command line');
   }
   if (!hasHeapFor(HEAP_BYTES_PER_CHARACTER * length)) {

@@ -232,3 +232,10 @@ test('an unread response still counts after its client has ended its own side', 
   await once(socket.resume(), 'close');
   equal(await statusOf('GET /things/a'), 200);
 });
+
+test('a change whose response is too large is not reported as rejected', async (t) => {
+  const respond = () => Promise.resolve(Array<string>(500).fill('\n'.repeat(30_000)));
+  const routes = (['GET', 'POST'] as const).map((method) => route({ ...BARE, method, path: '/large', respond }));
+  const { statusOf } = await smallApi(t, '', { routes });
+  deepEqual([await statusOf('GET /large'), await statusOf('POST /large', {}, {})], [400, 503]);
+});
