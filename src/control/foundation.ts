@@ -179,9 +179,12 @@ function openMetadata(
     if (missing !== null) return missing;
     const vanished = replicaDirectories.findVanished(foundLogs);
     if (vanished !== null) {
-      ports.log.error('partitions start again without records, because their directories were removed', {
-        partitions: vanished,
-      });
+      // The checkpoints still list a log for a moment after this node has deleted it.
+      ports.log.error(
+        'partitions start again without records, because their directories are gone; that is harmless if ' +
+          'they were moved away or deleted just before this node crashed',
+        { partitions: vanished },
+      );
     }
     warnOfLoneStrays(ports, directories, localReplicas);
     replacedLogs.find();

@@ -42,7 +42,8 @@ export class UncleanElections {
     const { length: lost } = this.#outOfSync;
     if (lost > 0) {
       this.#log.warn(
-        'unclean election: these leaders were not in sync; acknowledged records that they do not have are lost',
+        'unclean election: these leaders were not in sync; acknowledged records that they do not have are lost. ' +
+          'Where all logs were compared, no other replica had more of them',
         { partitions: lost, elected: someOf(this.#outOfSync) },
       );
     }
