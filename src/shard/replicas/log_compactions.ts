@@ -105,10 +105,11 @@ export class LogCompactions {
       return this.#endSwap(true, '');
     }
     if (!this.#isAsPlanned(replica, next.old)) return this.#endSwap(false, '');
+    const { keepsDeletions, config } = replica.compaction!;
     // A replica has left the ISR or was added since the plan. The next plan keeps what it may need.
-    if (replica.compactionRemovesDeletions && lacksReplica(replica)) return this.#endSwap(false, '');
+    if (!keepsDeletions && lacksReplica(replica)) return this.#endSwap(false, '');
     // A run can take hours, and an operator may have changed the configs to save its records.
-    if (keepsMore(replica.topicConfig, replica.configOfCompaction!)) return this.#endSwap(false, '');
+    if (keepsMore(replica.topicConfig, config)) return this.#endSwap(false, '');
     if (!this.#host.mayRemoveRecords(replica)) return this.#awaitFreshConfigs(swap);
     const log = replica.log!;
     swap.waitsUntilMs = 0;
@@ -137,8 +138,7 @@ export class LogCompactions {
 
   /** @param why the error that has ended the compaction, or '' */
   #end(replica: Replica, why: string): void {
-    replica.segmentsInCompaction = null;
-    replica.producersInCompaction = null;
+    replica.compaction = null;
     if (why !== '') replica.compactionTrouble = troubleOf(replica, why);
     this.#host.ended(replica);
   }
@@ -160,7 +160,7 @@ export class LogCompactions {
     for (const replica of this.#host.all()) {
       const { log, failure, topicConfig, identity, rowEpoch } = replica;
       if (log === null || failure !== null || !topicConfig.cleanupPolicy.includes('compact')) continue;
-      if (replica.segmentsInCompaction !== null || replica.cannotBeCompacted) continue;
+      if (replica.compaction !== null || replica.cannotBeCompacted) continue;
       // Retention goes first. A log that is always due would otherwise never lose its expired segments.
       if (replica.isRetentionDue || log.isStartRising) continue;
       const range = log.segments.length > 1 ? this.#rangeOf(replica, log, log.producers.firstUnstableOffset) : null;
@@ -188,7 +188,7 @@ export class LogCompactions {
    * take a record or a marker away, the older records with the same keys must stay.
    */
   #plan(replica: Replica | null, answer: (plan: CompactionPlan | null) => void): void {
-    if (replica === null || replica.segmentsInCompaction !== null || this.#waitingPlan !== null) return answer(null);
+    if (replica === null || replica.compaction !== null || this.#waitingPlan !== null) return answer(null);
     const log = replica.log!;
     replica.yieldsCompactionUntilMs = this.#clock.monotonicMs() + YIELD_MS;
     const { logEndOffset, producers } = log;
@@ -211,11 +211,9 @@ export class LogCompactions {
         batchBytesMax: compactedBytesMax(maxMessageBytes),
       };
       const keepsDeletions = lacksReplica(replica);
-      replica.compactionRemovesDeletions = !keepsDeletions;
       const made = planCompaction(log, range, { deleteRetentionMs, keepsDeletions }, unpacking, lastProducerBatches);
-      replica.segmentsInCompaction = log.segments.slice(0, made.segments.length);
-      replica.producersInCompaction = producers;
-      replica.configOfCompaction = replica.topicConfig;
+      const segments = log.segments.slice(0, made.segments.length);
+      replica.compaction = { segments, producers, config: replica.topicConfig, keepsDeletions };
       this.#endPlan(made);
     };
     if (replica.leader === null) log.flush(plan);
@@ -245,14 +243,14 @@ export class LogCompactions {
   #abandon(replica: Replica | null, isHopeless: boolean, why: string): boolean {
     if (replica === null) return false;
     // A run also reads the transaction indexes of later segments. One that was truncated meanwhile looks damaged.
-    const isAsPlanned = this.#isAllAsPlanned(replica) && !wasTruncated(replica.log!, replica.producersInCompaction!);
+    const isAsPlanned = this.#isAllAsPlanned(replica) && !wasTruncated(replica.log!, replica.compaction!.producers);
     if (isAsPlanned && isHopeless) replica.cannotBeCompacted = true;
     this.#end(replica, isAsPlanned ? why : '');
     return isAsPlanned;
   }
 
   #isAllAsPlanned(replica: Replica): boolean {
-    const planned = replica.segmentsInCompaction?.map(({ baseOffset }) => baseOffset);
+    const planned = replica.compaction?.segments.map(({ baseOffset }) => baseOffset);
     return planned !== undefined && this.#isAsPlanned(replica, planned);
   }
 
@@ -262,11 +260,11 @@ export class LogCompactions {
    */
   #isAsPlanned(replica: Replica, old: readonly number[]): boolean {
     if (!this.#isOurs(replica)) return false;
-    const { log, segmentsInCompaction: planned } = replica;
-    const { segments } = log!;
+    const planned = replica.compaction!.segments;
+    const { segments } = replica.log!;
     const first = segments.findIndex(({ baseOffset }) => baseOffset === old[0]);
-    const firstPlanned = planned!.findIndex(({ baseOffset }) => baseOffset === old[0]);
-    return first >= 0 && old.every((_, index) => segments[first + index] === planned![firstPlanned + index]);
+    const firstPlanned = planned.findIndex(({ baseOffset }) => baseOffset === old[0]);
+    return first >= 0 && old.every((_, index) => segments[first + index] === planned[firstPlanned + index]);
   }
 }
 

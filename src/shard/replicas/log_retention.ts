@@ -99,7 +99,7 @@ export class LogRetention {
       return false;
     }
     // Otherwise the work of a compaction that takes longer than the time between two checks would always be lost.
-    replica.isRetentionDue = replica.segmentsInCompaction !== null;
+    replica.isRetentionDue = replica.compaction !== null;
     if (replica.isRetentionDue) return false;
     log.deleteOldestSegments(expired.count, (failure) => {
       if (!this.#host.isOurs(replica) || log.failure !== null) return;

@@ -23,6 +23,17 @@ export interface ReplicaIdentity {
   readonly directory: string;
 }
 
+/** What a compaction was planned with. */
+interface RunningCompaction {
+  /** The closed segments that it compacts. Retention leaves them alone meanwhile. */
+  readonly segments: readonly Readonly<Segment>[];
+  /** The producers of the log. They reveal a truncation since the plan. */
+  readonly producers: LogProducers;
+  readonly config: TopicConfig;
+  /** Whether it keeps all tombstones and markers. */
+  readonly keepsDeletions: boolean;
+}
+
 /** What the metadata says about the partition, and whether this node leads it. */
 export interface Leadership extends Assignment {
   /** Replicas outside the ISR that have all committed records (KIP-966). */
@@ -83,14 +94,8 @@ export class Replica {
   /** True if segments have expired during a compaction. They are removed before the next one begins. */
   isRetentionDue = false;
   retentionTrouble: ReplicaTrouble | null = null;
-  /** The closed segments that a background thread is compacting, or null. Retention leaves them alone meanwhile. */
-  segmentsInCompaction: readonly Readonly<Segment>[] | null = null;
-  /** The producers of the log when that compaction was planned. They reveal a truncation since. */
-  producersInCompaction: LogProducers | null = null;
-  /** The configs by which the last compaction was planned. */
-  configOfCompaction: TopicConfig | null = null;
-  /** True if that compaction may remove tombstones and markers. */
-  compactionRemovesDeletions = false;
+  /** The compaction that a background thread is running, or null. */
+  compaction: RunningCompaction | null = null;
   /** True if a compaction has failed and would fail again with the same configs. */
   cannotBeCompacted = false;
   compactionTrouble: ReplicaTrouble | null = null;

@@ -143,14 +143,14 @@ test('no plan is made if the log is truncated during its flush, because a transa
       ]);
     }
   });
-  assert.equal(replica.segmentsInCompaction, null);
+  assert.equal(replica.compaction, null);
   const trimmed = planned([1, 2], (machine, log) => machine.advance(log, 1));
-  assert.notEqual(trimmed.replica.segmentsInCompaction, null, 'retention does not prevent a plan');
+  assert.notEqual(trimmed.replica.compaction, null, 'retention does not prevent a plan');
 });
 
 test('no plan is made if the topic stops being compacted during the flush', () => {
   const { replica } = planned([1, 2], (_machine, _log, policy) => policy.fill('delete'));
-  assert.equal(replica.segmentsInCompaction, null);
+  assert.equal(replica.compaction, null);
 });
 
 test('a run is given up if the configs have been changed to keep more records (I12)', () => {
@@ -202,7 +202,7 @@ function compactionsOf(machine: LogMachine, log: PartitionLog) {
     leader: null,
     leadership: { replicas: [1, 2], isr: [1, 2] },
     failure: null as LogFailure | null,
-    segmentsInCompaction: null,
+    compaction: null,
     cannotBeCompacted: false,
     hasFreshConfigs: true,
   };
