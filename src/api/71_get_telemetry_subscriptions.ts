@@ -32,14 +32,15 @@ export const getTelemetrySubscriptionsHandler: ApiHandler = {
 };
 
 function* respond(request: Request, host: ApiHost, id: Uuid, clientId: string): Generator<void, void> {
-  const instance = yield* host.telemetry.instanceOf(request, id, clientId);
+  const sender = yield* host.telemetry.senderOf(request, id, clientId);
+  const { instance } = sender;
   const isEarly = host.nowMs < instance.nextGetMs;
   if (!isEarly) {
     instance.nextGetMs = dueAfter(host.nowMs, instance);
     // Clients send their first push after a random part of the interval.
     instance.nextPushMs = 0;
   }
-  const requestedMetrics = isEarly ? [] : yield* host.telemetry.metricsOf(instance);
+  const requestedMetrics = isEarly ? [] : yield* host.telemetry.metricsOf(sender);
   codecOf(getTelemetrySubscriptionsResponse).encode(host.beginResponse(request), request.apiVersion, {
     errorCode: isEarly ? ErrorCode.THROTTLING_QUOTA_EXCEEDED : ErrorCode.NONE,
     clientInstanceId: id,

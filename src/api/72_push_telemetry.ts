@@ -34,7 +34,7 @@ export const pushTelemetryHandler: ApiHandler = {
 };
 
 function* take(request: Request, host: ApiHost, push: PushTelemetryRequest, clientId: string): Generator<void, void> {
-  const instance = yield* host.telemetry.instanceOf(request, push.clientInstanceId, clientId);
+  const { instance } = yield* host.telemetry.senderOf(request, push.clientInstanceId, clientId);
   const rejection = admit(push, instance, host);
   if (rejection !== ErrorCode.NONE || !instance.isSubscribed) return respond(request, host, rejection);
   if (host.codecs.isShareUsed || host.codecs.isTurnUsed) yield;

@@ -22,6 +22,13 @@ export interface ClientInstance {
   hasTerminated: boolean;
 }
 
+/** The sender of one request. */
+interface Sender {
+  readonly instance: ClientInstance;
+  /** Null unless the subscriptions were matched for this request. */
+  readonly demand: Demand | null;
+}
+
 type TelemetryPorts = Pick<ShardPorts, 'entropy' | 'kernels' | 'log' | 'mailbox' | 'patterns'>;
 
 /** Tells the clients of one shard which metrics to push, and passes their pushes to the HTTP thread. */
@@ -54,11 +61,11 @@ export class ClientTelemetry {
   }
 
   /** Returns the sender of a request, with what the present subscriptions ask of it. Yields between steps of work. */
-  *instanceOf({ origin, session }: Request, instanceId: Uuid, clientId: string): Generator<void, ClientInstance> {
+  *senderOf({ origin, session }: Request, instanceId: Uuid, clientId: string): Generator<void, Sender> {
     const { version } = this.#subscriptions;
     const last = this.#instances.get(origin);
     const known = last?.facts.client_instance_id === instanceId ? last : null;
-    if (known?.version === version) return known;
+    if (known?.version === version) return { instance: known, demand: null };
     const facts: ClientFacts = {
       client_instance_id: instanceId,
       client_id: clientId,
@@ -85,12 +92,12 @@ export class ClientTelemetry {
     const instance = known?.subscriptionId === subscriptionId ? known : fresh;
     instance.version = version;
     this.#instances.set(origin, instance);
-    return instance;
+    return { instance, demand };
   }
 
   /** Returns the metrics that a client must push. Yields between steps of work. */
-  *metricsOf({ isSubscribed, facts }: ClientInstance): Generator<void, Demand['metrics']> {
-    return isSubscribed ? (yield* this.#subscriptions.demandOn(facts)).metrics : [];
+  *metricsOf({ instance, demand }: Sender): Generator<void, Demand['metrics']> {
+    return instance.isSubscribed ? (demand ?? (yield* this.#subscriptions.demandOn(instance.facts))).metrics : [];
   }
 
   /** Hands a push to the HTTP thread, or drops it if that is too far behind. */
