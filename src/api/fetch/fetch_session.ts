@@ -191,7 +191,10 @@ export class FetchSession {
     this.#append(partition);
   }
 
-  /** Lets go of all partitions. A fetch that is under way keeps the session in memory, but only its own partitions count. */
+  /**
+   * Ends the session and forgets its partitions. A waiting fetch may still refer to the session, and would otherwise keep
+   * them all in memory, where no limit counts them any more.
+   */
   end(): void {
     this.hasEnded = true;
     this.onEnd?.();

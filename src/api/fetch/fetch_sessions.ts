@@ -129,5 +129,8 @@ function outweighs(isPrivileged: boolean, size: number, other: FetchSession): bo
 const ID_MAX = 0x7fff_ffff;
 /** For this long a session is safe from eviction, after its creation and after each use. */
 const EVICTION_MS = 120_000;
-/** Limit for all sessions of a shard. Whoever fills a session stops beyond it, because that session is dropped. */
+/**
+ * The memory that all sessions of a shard may take together. A session that does not fit is dropped, so a request can stop
+ * adding partitions once its session alone is larger than this.
+ */
 export const SESSIONS_BYTES_MAX = 128 * 1024 * 1024;

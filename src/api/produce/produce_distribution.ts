@@ -432,5 +432,8 @@ const TOPIC_IDS_FROM = 13;
 /** KIP-110: zstd is allowed from this version on. */
 const ZSTD_FROM = 7;
 
-/** More batches than fit into 100 MiB. Entries without records take six bytes, and would block the shard for seconds. */
+/**
+ * The most partitions that one request may name. A request of 100 MiB with a batch for each partition stays below this.
+ * Without records it could name 17 million, at six bytes each, and block the shard for seconds.
+ */
 const PARTITIONS_MAX = 2_000_000;
