@@ -81,6 +81,14 @@ export class Consensus {
     return role instanceof Follower && role.isCaughtUp;
   }
 
+  /**
+   * The time as of which this replica is caught up, or -Infinity. A follower relies on its leader for that, and a leader on
+   * the fetches of a majority.
+   */
+  get currentMs(): number {
+    return this.#roles.role.currentMs;
+  }
+
   /** False while this replica waits for its own disk. A follower then neither fetches nor misses its leader. */
   get isSynced(): boolean {
     return this.#replica.isSynced;

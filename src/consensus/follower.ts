@@ -33,8 +33,12 @@ export class Follower extends Role {
   /** The fetch timeout with some jitter, so that the voters do not lose patience together and split their votes. */
   readonly #patienceMs: number;
   #wasBusy = false;
-  /** The watermark in the leader's last response. -1 until a response with that watermark continues this log. */
+  /** The leader's high watermark. -1 unless the newest one that it has reported came in a response that continues this log. */
   #leaderHighWatermark = -1;
+  /** When the last request to the leader was sent. */
+  #sentMs = -Infinity;
+  /** When the fetch was sent that `#leaderHighWatermark` answers. The response may have waited long to be read. */
+  #askedMs = -Infinity;
   /** The snapshot that this replica fetches instead of the log, and the position of the next part. */
   #download: { readonly snapshot: EpochEnd; position: number } | null = null;
 
@@ -54,6 +58,10 @@ export class Follower extends Role {
   /** Whether this replica has everything that was committed when the leader last answered. */
   get isCaughtUp(): boolean {
     return this.#leaderHighWatermark >= 0 && this.replica.highWatermark >= this.#leaderHighWatermark;
+  }
+
+  override get currentMs(): number {
+    return this.isCaughtUp ? this.#askedMs : -Infinity;
   }
 
   get nextMs(): number {
@@ -150,6 +158,7 @@ export class Follower extends Role {
 
   #fetch(): void {
     const { replica } = this;
+    this.#sentMs = replica.nowMs;
     if (this.#needsSample) return replica.fetchSample(this.#leaderId);
     if (this.#download === null) {
       const { fetchTimeoutMs, requestTimeoutMs } = replica.config;
@@ -200,6 +209,7 @@ export class Follower extends Role {
     }
     replica.rejection = null;
     this.#leaderHighWatermark = Math.max(this.#leaderHighWatermark, highWatermark);
+    this.#askedMs = this.#sentMs;
     if (records.length > 0) replica.changeLog({ kind: 'append-fetched', records });
   }
 

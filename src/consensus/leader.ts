@@ -51,6 +51,11 @@ export class Leader extends Role {
     return true;
   }
 
+  override get currentMs(): number {
+    const { log, nowMs } = this.replica;
+    return this.#highWatermark < 0 ? -Infinity : Math.min(nowMs, this.progress.majorityHeardMs(log.voters));
+  }
+
   get nextMs(): number {
     let nextMs = Math.min(this.#resignMs, this.voterChanges.nextMs);
     for (const voter of this.replica.otherVoters) {

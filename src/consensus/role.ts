@@ -36,6 +36,11 @@ export abstract class Role {
     return false;
   }
 
+  /** See `Consensus.currentMs`. */
+  get currentMs(): number {
+    return -Infinity;
+  }
+
   /** When `tick` has something to do, even if nothing happens until then. */
   abstract get nextMs(): number;
 

@@ -35,7 +35,8 @@ import type { QuorumRequests } from './quorum/quorum_requests.ts';
 import { VoterPlace } from './quorum/voter_place.ts';
 import type { LocalReplicas } from './logs/local_replicas.ts';
 import { withStoredTls } from './stored_tls.ts';
-import { contactOf, MetadataLease } from './metadata_lease.ts';
+import { MetadataLease } from './metadata_lease.ts';
+import { Withdrawal } from './withdrawal.ts';
 import { UncleanElections } from './unclean_elections.ts';
 
 export interface ClusterMetadataOptions {
@@ -107,12 +108,14 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
   readonly #uncleanElections: UncleanElections;
   readonly #meter: QuorumMeter;
   readonly #lease: MetadataLease;
+  readonly #withdrawal: Withdrawal;
 
   constructor(options: ClusterMetadataOptions) {
     this.#options = options;
     const { ports, config, directories, localReplicas, index, columns, columnsWriter, publishedOffset, advanced } =
       options;
     this.#lease = new MetadataLease(config.quorum.fetchTimeoutMs);
+    this.#withdrawal = new Withdrawal(options.stalls, directories.metadata.path);
     const { disk, kernels } = ports;
     this.earlyConfig = config;
     this.#reports = new LeaderReports(ports.log, config.nodeId);
@@ -237,6 +240,11 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
     return `waiting for a majority of the controllers; missing: ${missing}`;
   }
 
+  /** Whether this node is out of service. See `Withdrawal`. */
+  get isWithdrawn(): boolean {
+    return this.#options.publishedOffset.isWithdrawn;
+  }
+
   /** Whether this node makes the decisions. */
   get isActiveController(): boolean {
     return this.#controller!.isActive;
@@ -252,8 +260,11 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
     this.#ownVoter!.tick(nowMs);
     this.#controller!.tick(nowMs);
     if (!member.hasNewStart) this.#snapshots!.tick(nowMs);
-    if (!member.hasNewStart) this.#options.publishedOffset.offer(this.log.start);
-    this.#options.publishedOffset.leaseEndMs = this.#lease.tick(nowMs, contactOf(member));
+    const { publishedOffset } = this.#options;
+    if (!member.hasNewStart) publishedOffset.offer(this.log.start);
+    const leaseEndMs = this.#lease.renew(member.currentMs);
+    publishedOffset.leaseEndMs = member.isSoleVoter ? Infinity : leaseEndMs;
+    publishedOffset.isWithdrawn = this.#withdrawal.tick(nowMs, member);
     this.#meter.stepped(member, this.isActiveController, this.#options.ports.clock.monotonicMs());
     // `HistoryReports` has the better reason.
     const isExplained = member.consensus.disagreement !== null;

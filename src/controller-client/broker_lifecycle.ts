@@ -30,6 +30,8 @@ interface AppliedMetadata {
   readonly registration: () => RegisteredProcess | null;
   /** Whether this broker leaves the cluster for good, and gets no new replicas. */
   readonly isDecommissioning: () => boolean;
+  /** Whether this node is out of service, because it cannot store new metadata. */
+  readonly isWithdrawn: () => boolean;
   /** Whether a broker is in a controlled shutdown. It may stop when the others have applied who leads its partitions. */
   readonly isAnyLeaving: () => boolean;
 }
@@ -207,7 +209,7 @@ export class BrokerLifecycle {
         brokerId: registration.brokerId,
         brokerEpoch: this.#epoch,
         currentMetadataOffset: this.#reportedOffset,
-        wantFence: !this.#isOpened,
+        wantFence: !this.#isOpened || metadata.isWithdrawn(),
         wantShutDown: this.#isStopping,
         offlineLogDirs: failed,
         cordonedLogDirs: metadata.isDecommissioning() ? registration.logDirs : [],

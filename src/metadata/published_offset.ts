@@ -26,6 +26,7 @@ import type { MetadataPosition } from './metadata_reader.ts';
  * | 12 | version of words 13 to 19; odd while control is storing, 0 before the first time |
  * | 13 to 19 | the newest start, like words 4 to 10, for a reader whose files control may have removed |
  * | 20 | monotonic time at which the lease of the metadata ends, in seconds |
+ * | 21 | 1 while the node is out of service |
  * | 32 × thread | version of the words of that shard; odd while the shard is storing |
  * | 32 × thread + 1, + 2 | offset after the last record that the shard has applied, low and high half |
  *
@@ -41,6 +42,7 @@ const APPLYING = 11;
 const NEWEST_VERSION = 12;
 const NEWEST_START = 13;
 const LEASE_END = 20;
+const WITHDRAWN = 21;
 /** The words of a start, from its first one. */
 const SNAPSHOT_END = 0;
 const SNAPSHOT_EPOCH = 2;
@@ -95,6 +97,15 @@ export class PublishedOffset {
 
   set leaseEndMs(endMs: number) {
     Atomics.store(this.#words, LEASE_END, Math.min(Math.floor(endMs / 1000), 2 ** 31 - 1));
+  }
+
+  /** Whether what is published is too old to serve clients by (`control/withdrawal.ts`). Only control sets it. */
+  get isWithdrawn(): boolean {
+    return Atomics.load(this.#words, WITHDRAWN) === 1;
+  }
+
+  set isWithdrawn(isWithdrawn: boolean) {
+    Atomics.store(this.#words, WITHDRAWN, Number(isWithdrawn));
   }
 
   /** Called by control before it applies records. `announce` or `advance` follows. */

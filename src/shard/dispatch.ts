@@ -32,6 +32,8 @@ type Limit = DecodedShare | number;
  * connection's login decides whether a request is served at all.
  */
 export class Dispatcher {
+  /** While the node is out of service, only the listeners for controllers serve, because elections need them. */
+  isWithdrawn = false;
   readonly #arena: Arena;
   readonly #buffers: SendBuffers;
   readonly #responses: Responses;
@@ -276,6 +278,8 @@ export class Dispatcher {
       api.closeConnection(request, describeRejection(verdict, header, entry));
     } else if (!(this.#isOfController(connection) ? entry.onControllers : entry.onClients)) {
       api.closeConnection(request, `${entry.name}, which its listener does not serve`);
+    } else if (this.isWithdrawn && !this.#isOfController(connection)) {
+      api.closeConnection(request, `${entry.name} while this node was out of service; check the disk of its metadata`);
     } else if (!serves(entry, header.apiVersion)) {
       if (header.apiKey === ApiKey.ApiVersions) respondToUnsupportedApiVersions(request, api);
       else {

@@ -68,6 +68,7 @@ export class Shard implements ChannelHandler {
   readonly #ports: ShardPorts;
   readonly #stalls: Stalls;
   readonly #memory: ThreadMemory;
+  readonly #published: PublishedOffset;
   readonly #metadata: MetadataFollower;
   readonly #calls: ThreadCalls;
   readonly #network: ShardNetwork;
@@ -148,6 +149,7 @@ export class Shard implements ChannelHandler {
     const calls = new ThreadCalls({ self: thread, channels, kernels, execute, wake });
     const ask: ThreadCalls['ask'] = (peer, header, write, answered) => calls.ask(peer, header, write, answered);
     this.#calls = calls;
+    this.#published = publishedOffset;
 
     const { nodeId } = config;
     const producerIds = new ProducerIds(calls, nodeId, () => image.cluster.brokers.get(nodeId)?.epoch ?? -1);
@@ -263,6 +265,7 @@ export class Shard implements ChannelHandler {
     partitions.giveUpNext();
     partitions.openNext();
     this.#links.takeAnswers(nowMs);
+    this.#dispatcher.isWithdrawn = this.#published.isWithdrawn;
     this.#dispatcher.run();
     this.#requests.continueSteps();
     memory.stage.enter(LOG);

@@ -253,6 +253,17 @@ test('a follower whose fetches fail is behind once a sample shows a higher water
   }
 });
 
+test('a follower is current as of its fetch, however late it reads the response', () => {
+  const subject = new Subject();
+  subject.ask({ kind: 'begin-epoch', leaderId: 2, epoch: 6, voter: me });
+  const { number } = subject.step({ kind: 'synced', endOffset: 2 }, 100).find((effect) => effect.kind === 'send')!;
+  assert.equal(subject.consensus.currentMs, -Infinity);
+  const known = { errorCode: ErrorCode.NONE, leaderId: 2, epoch: 6, highWatermark: 2 };
+  const rest = { logStartOffset: 0, divergingEpoch: null, snapshot: null, records: new Uint8Array(0) };
+  subject.step({ kind: 'response', from: 2, number, response: { kind: 'fetch', ...known, ...rest } }, 60_000);
+  assert.equal(subject.consensus.currentMs, 100);
+});
+
 test('no replica asks for more than 8 MiB at once, or sends more', () => {
   const most = 8 * 1024 * 1024;
   const maxBytes = 0x7fff_ffff;

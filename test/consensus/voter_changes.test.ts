@@ -204,3 +204,16 @@ test('a new leader does not count on a voter from which it has not heard', () =>
   assert.equal(subject.outcome(remove(living)), 'REQUEST_TIMED_OUT');
   assert.equal(subject.voters(), '1 2 3');
 });
+
+test('a leader is current only as of the last fetch of a majority, however long it stays the leader', () => {
+  const { quorum, leader, followers } = new Subject(3, 1);
+  const currentAfter = (ms: number): number => {
+    quorum.world.runFor(ms);
+    return leader.consensus!.currentMs;
+  };
+  followers[0]!.kill();
+  assert.ok(currentAfter(0) < currentAfter(1000));
+  followers[1]!.kill();
+  assert.equal(currentAfter(100), currentAfter(quorumSettings.fetchTimeoutMs / 2));
+  assert.equal(leader.consensus!.role, 'leader');
+});

@@ -52,6 +52,7 @@ class Broker {
       metadata: {
         offset: () => this.offset,
         registration: () => this.registration,
+        isWithdrawn: () => false,
         isAnyLeaving: () => this.isAnyLeaving,
         isDecommissioning: () => this.isDecommissioning,
       },

@@ -200,6 +200,7 @@ export class MembershipWorld {
         offset: () => reader.offset,
         registration: () => reader.image.cluster.brokers.get(id) ?? null,
         isDecommissioning: () => false,
+        isWithdrawn: () => false,
         isAnyLeaving: () => [...reader.image.cluster.brokers.values()].some((one) => one.isInControlledShutdown),
       },
     });

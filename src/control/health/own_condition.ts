@@ -57,7 +57,7 @@ export class OwnCondition {
       phase,
       joinState,
       brokerState: this.#isBroker ? brokerState : null,
-      isCaughtUp: isCaughtUp(metadata.member),
+      currentMs: Math.max(metadata.member.currentMs, 0),
       started,
       ready,
       logs,
@@ -67,10 +67,11 @@ export class OwnCondition {
 
   /** Returns why no other node should stop now, in words that follow "node 1". Returns '' if this node is well. */
   ailment(): string {
-    const { memory } = this.#foundation;
+    const { memory, metadata } = this.#foundation;
     const { phase } = this;
     if (phase !== 'running') return `is ${phase}`;
     if (this.#isFenced) return 'is fenced';
+    if (metadata.isWithdrawn) return 'has a metadata log that hangs';
     if (!this.#isInQuorums) return 'has no leader of the quorum, or has not caught up with it';
     const candidate = this.#nextVoter();
     if (candidate !== null) return `waits for node ${candidate} to become a voter`;
@@ -164,6 +165,7 @@ export class OwnCondition {
   }
 
   #readiness(): Verdict {
+    if (this.#foundation.metadata.isWithdrawn) return no('a sync of the metadata log has hung');
     if (!this.#hasCaughtUp) {
       // The response that unfences a broker can come before the record.
       if (this.#isFenced || !isCaughtUp(this.#foundation.metadata.member)) return no('catching up with the metadata');

@@ -217,6 +217,12 @@ export class QuorumDriver {
     this.#changes.clear();
   }
 
+  /** Whether consensus waits for a call of the disk to return. A disk that refuses a vote does respond. */
+  get waitsForDisk(): boolean {
+    if (this.#isHeld || this.#saveFailure !== null) return false;
+    return this.#isBusy || !this.#options.consensus.isSynced;
+  }
+
   /** Whether the next effect or event must wait, usually for the disk. */
   get #isBusy(): boolean {
     return this.#isHeld || this.#isSaving || this.#options.files.isChanging;

@@ -71,6 +71,8 @@ export class QuorumMember implements QuorumRequests {
   #voters: readonly QuorumVoter[] = [];
   /** Whether the records must be read from a new start, which the owner has not been told yet. */
   #hasNewStart = true;
+  #currentMs = -Infinity;
+  #diskBusySinceMs = Infinity;
   #nextCheckpointMs: number;
   readonly #bootstrapNodes: readonly number[];
   /**
@@ -150,6 +152,8 @@ export class QuorumMember implements QuorumRequests {
         this.#followVoters();
         // After a snapshot, the leader may have nothing new to commit. It only confirms that this node has everything.
         if (this.#hasNewStart && this.consensus.isCaughtUp) this.#committed(this.leadership.highWatermark);
+        this.#currentMs = Math.max(this.currentMs, this.consensus.currentMs);
+        this.#watchDisk(clock.monotonicMs());
         events.stepped();
         history.check(this.consensus.disagreement);
       },
@@ -163,6 +167,21 @@ export class QuorumMember implements QuorumRequests {
     this.#hasNewStart = false;
     if (isNewStart) this.#options.stalls.clear(this.#rejoiningKey);
     this.#options.events.committed(highWatermark, isNewStart);
+  }
+
+  /** The owner has all records that were committed before this monotonic time. -Infinity before it has first caught up. */
+  get currentMs(): number {
+    // Nobody else can commit, and such a voter takes no steps while nothing happens.
+    return this.isSoleVoter && !this.#hasNewStart ? this.#options.ports.clock.monotonicMs() : this.#currentMs;
+  }
+
+  /** Since when consensus has been waiting for the disk without a break, or Infinity. */
+  get diskBusySinceMs(): number {
+    return this.#diskBusySinceMs;
+  }
+
+  #watchDisk(nowMs: number): void {
+    this.#diskBusySinceMs = this.driver.waitsForDisk ? Math.min(this.#diskBusySinceMs, nowMs) : Infinity;
   }
 
   get #rejoiningKey(): string {
@@ -283,6 +302,7 @@ export class QuorumMember implements QuorumRequests {
 
   tick(nowMs: number): void {
     this.driver.tick(nowMs);
+    this.#watchDisk(nowMs);
     if (this.#isFounding) this.#found();
     this.#movedVoters.tick(nowMs, this.leadership.isLeader || this.isFollowing);
     this.#secondCluster?.tick(nowMs);

@@ -34,16 +34,14 @@ export class HealthView {
   readonly #beganMs: number;
   #watchdog: Watchdog | null = null;
   #reports = 0;
-  #caughtUpMs: number;
   #isAsking = false;
 
   constructor(host: HealthHost) {
     this.#host = host;
-    this.#beganMs = this.#caughtUpMs = host.clock.monotonicMs();
+    this.#beganMs = host.clock.monotonicMs();
     this.report = reportBeforeControl(host.config.joining !== null);
     host.mailboxes[0]!.receive(HEALTH, (report) => {
       this.report = report;
-      if (report.isCaughtUp) this.#caughtUpMs = host.clock.monotonicMs();
       this.#isAsking = false;
       if (this.#reports++ === 0) this.#look();
     });
@@ -87,7 +85,7 @@ export class HealthView {
     const { clock, mailboxes, node } = this.#host;
     if (node !== null) {
       this.#watchdog ??= this.#watchControl(node.shared);
-      node.isOutOfTouch = clock.monotonicMs() - this.#caughtUpMs > OUT_OF_TOUCH_MS;
+      node.isOutOfTouch = clock.monotonicMs() - Math.max(this.report.currentMs, this.#beganMs) > OUT_OF_TOUCH_MS;
     }
     this.#watchdog?.look(clock.monotonicMs(), this.#isRunning);
     this.#isAsking ||= mailboxes[0]!.send(ASK_HEALTH, null);
@@ -120,7 +118,7 @@ function reportBeforeControl(hasSeeds: boolean): HealthReport {
     phase: hasSeeds ? 'joining' : 'starting',
     joinState: hasSeeds ? 'seeking' : 'unregistered',
     brokerState: null,
-    isCaughtUp: false,
+    currentMs: 0,
     started: waiting,
     ready: waiting,
     logs: 0,
@@ -138,7 +136,7 @@ const describeStuck = (thread: string, stuckMs: number): string =>
 
 const LOOK_MS = 500;
 /** Outlasts an ordinary election. */
-const OUT_OF_TOUCH_MS = 3000;
+const OUT_OF_TOUCH_MS = 4000;
 /** A thread that is stuck for this long fails the probes. */
 const DEAD_MS = 10_000;
 /** The time that control gets to end the node itself, with an exit code. */
