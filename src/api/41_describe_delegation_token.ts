@@ -47,10 +47,9 @@ function* describe(
   for (const [at, token] of [...host.image.tokens.tokens.values()].entries()) {
     if (at % TOKENS_A_STEP === TOKENS_A_STEP - 1) yield;
     if (request.isAbandoned) return;
-    const parties = [token.owner, token.requester, ...token.renewers];
-    if (owners !== null && !parties.some((party) => owners.has(party))) continue;
+    if (owners !== null && !hasParty(token, (party) => owners.has(party))) continue;
     const isShown =
-      parties.includes(session.principal) ||
+      hasParty(token, (party) => party === session.principal) ||
       host.authorizer.wouldAllow(session, Operation.DescribeTokens, Resource.User, token.owner) ||
       host.authorizer.wouldAllow(session, Operation.Describe, Resource.DelegationToken, token.tokenId);
     if (isShown) shown.push(token);
@@ -58,7 +57,7 @@ function* describe(
   const tokens = listOf(shown.length, (at) => {
     const token = shown[at]!;
     const { issueTimestamp, expirationTimestamp: expiryTimestamp, maxTimestamp, tokenId } = token;
-    const renewers = token.renewers.map(splitPrincipal);
+    const renewers = listOf(token.renewers.length, (index) => splitPrincipal(token.renewers[index]!));
     return {
       ...partiesOf(token),
       issueTimestamp,
@@ -70,6 +69,11 @@ function* describe(
     };
   });
   yield* responseSteps(request, host, describeDelegationTokenResponse, { errorCode: ErrorCode.NONE, tokens });
+}
+
+/** Copies no renewers, because a token that Apache Kafka has created can have a million. */
+function hasParty({ owner, requester, renewers }: DelegationTokenRecord, matches: (party: string) => boolean): boolean {
+  return matches(owner) || matches(requester) || renewers.some(matches);
 }
 
 const TOKENS_A_STEP = 1024;

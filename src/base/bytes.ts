@@ -8,7 +8,7 @@ export type EncodeText = (text: string) => Uint8Array;
 
 /** Maximum number of elements of one array in a request, as in Apache Kafka. */
 export const ARRAY_ELEMENTS_MAX = 1_000_000;
-/** Maximum number of elements of one array in what this node has written itself. No real array is as large. */
+/** Maximum number of elements of one array in stored records and in this node's own answers. No real array is as large. */
 export const OWN_ARRAY_ELEMENTS_MAX = 0x3fff_ffff;
 /** Maximum number of tagged fields of one struct, as in Apache Kafka. */
 export const TAGGED_FIELDS_MAX = 10_000;
@@ -43,7 +43,7 @@ export class ByteReader {
 
   /**
    * `arrayElementsMax` limits the elements of one array. All arrays of a message together may have twice as many. Pass
-   * `OWN_ARRAY_ELEMENTS_MAX` only if no client has written any part of the bytes.
+   * `OWN_ARRAY_ELEMENTS_MAX` only if a node has encoded the bytes, and they are not a request.
    */
   constructor(decodeText: DecodeText, arrayElementsMax = ARRAY_ELEMENTS_MAX) {
     this.bytes = new Uint8Array(0);

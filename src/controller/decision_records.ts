@@ -1,11 +1,12 @@
 import { AssertionFailure } from '../base/assert.ts';
-import { ByteReader, ByteWriter, viewOf } from '../base/bytes.ts';
+import { ByteWriter, viewOf, type ByteReader } from '../base/bytes.ts';
 import { IGNORED_CHANGES } from '../metadata/metadata_changes.ts';
 import type { MetadataImage } from '../metadata/metadata_image.ts';
 import { RECORDS_PER_APPEND_MAX, type MetadataRecord } from '../metadata/records.ts';
 import type { Kernels } from '../port/kernels.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import { RECORDS_AT } from '../protocol/record_batch.ts';
+import { storedRecordReader } from '../protocol/stored_record_reader.ts';
 import type { DecisionRejection } from './decider.ts';
 
 /** Kafka's limit for a batch of metadata. Other nodes fetch a batch as a whole, and every thread keeps its contents. */
@@ -50,7 +51,7 @@ export class DecisionRecords {
 
   /** Applies the records to the image over which they were planned. */
   applyTo(image: MetadataImage, kernels: Kernels): void {
-    const reader = new ByteReader((bytes, start, end) => kernels.decodeText(bytes, start, end));
+    const reader = storedRecordReader((bytes, start, end) => kernels.decodeText(bytes, start, end));
     const view = viewOf(this.#fields);
     let start = 0;
     for (const [index, record] of this.records.entries()) {
@@ -64,7 +65,7 @@ export class DecisionRecords {
 /** Applies any number of records to an image, without keeping them. */
 export function applyAll(records: Iterable<MetadataRecord>, image: MetadataImage, kernels: Kernels): void {
   const writer = new ByteWriter((text) => kernels.encodeText(text));
-  const reader = new ByteReader((bytes, start, end) => kernels.decodeText(bytes, start, end));
+  const reader = storedRecordReader((bytes, start, end) => kernels.decodeText(bytes, start, end));
   for (const record of records) {
     record.write(writer.clear());
     applyRecord(image, record, reader.reset(writer.view, writer.bytes, 0, writer.position));

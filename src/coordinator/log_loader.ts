@@ -1,4 +1,4 @@
-import { ByteReader, viewOf } from '../base/bytes.ts';
+import { viewOf, type ByteReader } from '../base/bytes.ts';
 import { batchIsLegacy, hasRightCrc } from '../log/batch_header.ts';
 import { UNPACKED_BYTES_MAX } from '../log/decompressor.ts';
 import { visitLegacyMessages } from '../log/legacy_messages.ts';
@@ -20,6 +20,7 @@ import {
 } from '../protocol/record_batch.ts';
 import { ControlType } from '../protocol/record_batch_writer.ts';
 import { RecordWalker } from '../protocol/records.ts';
+import { storedRecordReader } from '../protocol/stored_record_reader.ts';
 import { RowSnapshot, type PartitionTable } from '../shared-memory/partition_table.ts';
 import type { CoordinatorState } from './coordinator_state.ts';
 import { RecentTexts } from './recent_texts.ts';
@@ -64,7 +65,7 @@ export class LogLoader {
   ) {
     const { kernels } = tools;
     const texts = new RecentTexts((bytes, start, end) => kernels.decodeText(bytes, start, end));
-    const reader = (): ByteReader => new ByteReader((bytes, start, end) => texts.decode(bytes, start, end));
+    const reader = (): ByteReader => storedRecordReader((bytes, start, end) => texts.decode(bytes, start, end));
     this.#tools = tools;
     this.#slot = slot;
     this.#state = state;

@@ -1,4 +1,4 @@
-import { ByteReader } from '../base/bytes.ts';
+import type { ByteReader } from '../base/bytes.ts';
 import type { Kernels } from '../port/kernels.ts';
 import {
   baseOffsetOf,
@@ -16,6 +16,7 @@ import {
 } from '../protocol/record_batch.ts';
 import type { ControlType } from '../protocol/record_batch_writer.ts';
 import { METADATA_FRAME_VERSION } from '../protocol/record_frames.ts';
+import { storedRecordReader } from '../protocol/stored_record_reader.ts';
 
 /**
  * Receives the records of the metadata log in order. Each function returns null, or the reason why it refuses the
@@ -50,7 +51,7 @@ export class BatchRecords {
 
   constructor(kernels: Kernels) {
     this.#kernels = kernels;
-    this.#reader = new ByteReader((text, start, end) => kernels.decodeText(text, start, end));
+    this.#reader = storedRecordReader((text, start, end) => kernels.decodeText(text, start, end));
   }
 
   /**

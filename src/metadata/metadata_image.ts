@@ -1,6 +1,7 @@
-import { ByteReader } from '../base/bytes.ts';
+import type { ByteReader } from '../base/bytes.ts';
 import { writeUuid, type Uuid } from '../base/uuid.ts';
 import type { Kernels } from '../port/kernels.ts';
+import { storedRecordReader } from '../protocol/stored_record_reader.ts';
 import { ClusterImage } from './cluster_image.ts';
 import { ConfigsImage } from './configs_image.ts';
 import { FeaturesImage } from './features_image.ts';
@@ -54,7 +55,7 @@ export class MetadataImage {
   constructor(kernels: Kernels, partitions: PartitionStore) {
     this.#kernels = kernels;
     this.partitions = partitions;
-    this.#pendingFields = new ByteReader((bytes, start, end) => kernels.decodeText(bytes, start, end));
+    this.#pendingFields = storedRecordReader((bytes, start, end) => kernels.decodeText(bytes, start, end));
   }
 
   topicByName(name: string): TopicImage | undefined {

@@ -1,4 +1,4 @@
-import { ByteReader, viewOf } from '../../../base/bytes.ts';
+import { viewOf, type ByteReader } from '../../../base/bytes.ts';
 import { METADATA_TOPIC } from '../../../metadata/metadata_topic.ts';
 import type { Kernels } from '../../../port/kernels.ts';
 import { RecordFrame, readMetadataFrame } from '../../../protocol/record_frames.ts';
@@ -9,6 +9,7 @@ import {
 } from '../../../protocol/schema/consumer_protocol.ts';
 import { groupMetadataValue } from '../../../protocol/schema/group_coordinator/02_group_metadata.ts';
 import type { Message } from '../../../protocol/schema_language.ts';
+import { storedRecordReader } from '../../../protocol/stored_record_reader.ts';
 import { decodeFields } from './message_fields.ts';
 import type { Content, Shown, ShownFields } from './shown_text.ts';
 
@@ -54,7 +55,7 @@ export class RecordDecoder {
   /** @param showsSecrets whether to leave passwords and their verifiers in metadata records */
   constructor(kernels: Kernels, showsSecrets: boolean) {
     this.#showsSecrets = showsSecrets;
-    this.#reader = new ByteReader((bytes, start, end) => kernels.decodeText(bytes, start, end));
+    this.#reader = storedRecordReader((bytes, start, end) => kernels.decodeText(bytes, start, end));
   }
 
   decode(format: RecordFormat, key: Content | null, value: Content | null): DecodedRecord | UndecodedRecord {
