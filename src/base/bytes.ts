@@ -583,7 +583,8 @@ export class ByteWriter {
   }
 }
 
-const STRING_BYTES_MAX = 0x7fff;
+/** Maximum length of a string in a message, also of a compact one. */
+export const STRING_BYTES_MAX = 0x7fff;
 
 /** Returns a view of the same memory. */
 export function viewOf<Memory extends ArrayBufferLike>(bytes: Uint8Array<Memory>): DataView<Memory> {

@@ -331,7 +331,9 @@ export class PeerConnection implements SocketEvents {
       this.#sent.shift();
       if (!sent.request.answer(reader, sent.version)) {
         this.#sent.unshift(sent);
-        this.#refuse(`a malformed response to ${apiName(sent.request.apiKey)}`);
+        const why = `the node has sent a malformed response to ${apiName(sent.request.apiKey)}`;
+        // Before the connection is open, the waiting requests are not the cause.
+        this.end({ failure: 'refused', why, ...(this.#phase === 'open' && { cause: 'malformed' }) });
       }
     }
     return !this.#isOver();

@@ -51,7 +51,15 @@ export interface PeerFailure {
   /** The reason, for the log: a sentence without a full stop, or the operating system's name for an error. */
   readonly why: string;
   /** What was observed, for callers that word their own messages or repeat requests. */
-  readonly cause?: 'not-accepted' | 'silence' | 'closed' | 'tls-alert' | 'unsecured' | 'wrong-length' | 'no-memory';
+  readonly cause?:
+    | 'not-accepted'
+    | 'silence'
+    | 'closed'
+    | 'tls-alert'
+    | 'unsecured'
+    | 'wrong-length'
+    | 'malformed'
+    | 'no-memory';
 }
 
 /** A request while it waits for its response, whatever its API. */

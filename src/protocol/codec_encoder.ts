@@ -104,8 +104,9 @@ class EncoderSource {
     }
     switch (field.kind) {
       case 'string':
-        if (path.endsWith('.errorMessage')) this.#line(`${variable} = fittingMessage(${variable});`);
-        this.#line(`p = ${compact ? 'putCompactText' : 'putText'}(writer, p, ${variable});`);
+        this.#line(
+          `p = ${compact ? 'putCompactText' : 'putText'}(writer, p, ${this.#fitting(variable, path, compact)});`,
+        );
         return this.#afterCall();
       case 'bytes':
       case 'records':
@@ -114,6 +115,12 @@ class EncoderSource {
       default:
         return this.#array(field, variable, path, compact);
     }
+  }
+
+  /** Returns the expression for a string as it is written. The writer itself cuts those that are not compact. */
+  #fitting(variable: string, path: string, compact: boolean): string {
+    if (path.endsWith('.errorMessage')) return `fittingMessage(${variable})`;
+    return compact && this.#layout.message.name.endsWith('Response') ? `fittingText(writer, ${variable})` : variable;
   }
 
   #array(field: Field<unknown, unknown>, variable: string, path: string, compact: boolean): void {

@@ -1,5 +1,5 @@
 import { assert } from '../base/assert.ts';
-import { unsignedVarintBytes, type ByteReader, type ByteWriter } from '../base/bytes.ts';
+import { STRING_BYTES_MAX, unsignedVarintBytes, type ByteReader, type ByteWriter } from '../base/bytes.ts';
 import { uuidText, writeUuid } from '../base/uuid.ts';
 import { shortened } from '../base/visible_text.ts';
 import type { UnknownTag } from './codec_layout.ts';
@@ -15,6 +15,7 @@ export const CODEC_RUNTIME = {
   uuidText,
   writeUuid,
   fittingMessage,
+  fittingText,
   putText,
   putCompactText,
   putBytes,
@@ -44,6 +45,15 @@ function longVarint(reader: ByteReader, at: number): number {
 /** Cuts an error message. It can repeat a client's text, and nobody decodes a response with a string of over 32,767 bytes. */
 function fittingMessage(message: string | null): string | null {
   return message && shortened(message, MESSAGE_CHARACTERS_MAX);
+}
+
+/**
+ * Cuts another string of a response, if it is too long for the protocol. Requests and records must not be cut like this,
+ * because the shorter name would be that of something else.
+ */
+function fittingText(writer: ByteWriter, value: string | null): string | null {
+  if (value === null || value.length <= MESSAGE_CHARACTERS_MAX) return value;
+  return writer.encodeText(value).length <= STRING_BYTES_MAX ? value : fittingMessage(value);
 }
 
 /** A character takes up to 3 bytes. */

@@ -288,3 +288,17 @@ test('an error message that is too long for a string is cut, so that the respons
   const decoded = failure.decode(new ByteReader(kernels.decodeText).resetTo(writer.written()), 0);
   assert.equal(decoded?.errorMessage, `${'€'.repeat(9997)}...`);
 });
+
+test('a string that is too long is cut in a response, but never becomes another name in a request', () => {
+  const passed = (kind: string, name: string): string | undefined => {
+    const codec = new Codec(message(kind, { versions: '0', flexible: '0+', fields: { name: string() } }));
+    const writer = new ByteWriter(kernels.encodeText);
+    codec.encode(writer, 0, { name });
+    return codec.decode(new ByteReader(kernels.decodeText).resetTo(writer.written()), 0)?.name;
+  };
+  assert.equal(passed('SampleResponse', 'x'.repeat(32_767))?.length, 32_767);
+  for (const name of ['x'.repeat(32_768), '€'.repeat(11_000)]) {
+    assert.equal(passed('SampleResponse', name)?.slice(0, 9000), name.slice(0, 9000));
+    assert.equal(passed('SampleRequest', name), undefined);
+  }
+});

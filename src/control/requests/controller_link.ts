@@ -31,6 +31,7 @@ import {
   isAtWrongController,
   sendOnBehalf,
   THIS_NODE,
+  wouldFailAgain,
   type Answered,
   type Sender,
   type SendingFailure,
@@ -233,8 +234,7 @@ export class ControllerLink {
     const hasArrived = this.#metadata.leadership.leaderId >= 0;
     const mayForward = call.forwarding !== 'never';
     const answered: Answered<Response> = (response, failure) => {
-      // Another attempt would keep the controller busy, and its response would be too long again.
-      if (failure?.failure === 'refused' && failure.cause === 'wrong-length') call.fail();
+      if (wouldFailAgain(failure)) call.fail();
       else attempted({ response: response as never, hasArrived, refusal: this.#refusalOf(failure) });
     };
     // A decoded message can always be encoded again, but the compiler cannot prove that for a generic message.

@@ -1,4 +1,4 @@
-import { ByteReader, ByteWriter } from '../../base/bytes.ts';
+import { ByteReader, ByteWriter, STRING_BYTES_MAX } from '../../base/bytes.ts';
 import type { CallHeader, ClientIdentity } from '../../calls/call_header.ts';
 import type { PeerApi, PeerFailure } from '../../client/peer_request.ts';
 import type { Peers } from '../../client/peers.ts';
@@ -61,9 +61,16 @@ export function sendOnBehalf<Request extends Fields, Response extends Fields>(
     const highest = served.highest(apiKey, api.minVersion);
     if (highest === null) return answered(null, unsupported(apiKey));
     const version = Math.min(highest, apiVersion);
-    const writer = new ByteWriter((text) => kernels.encodeText(text));
+    let longestBytes = 0;
+    const writer = new ByteWriter((text) => {
+      const encoded = kernels.encodeText(text);
+      longestBytes = Math.max(longestBytes, encoded.length);
+      return encoded;
+    });
     writeRequestHeader(writer, apiKey, version, CORRELATION_ID, client.clientId);
     codecOf(api.request).encode(writer, version, body);
+    // A text that was not UTF-8 has grown. Apache Kafka cannot repeat it in a response, and then sends none at all.
+    if (longestBytes > STRING_BYTES_MAX) return answered(null, malformed('the request has a string that is too long'));
     peers.send(nodeId, ENVELOPE, envelopeOf(kernels, client, writer.written()), (outcome) => {
       if ('failure' in outcome) return answered(null, outcome);
       const { errorCode, responseData } = outcome.response;
@@ -74,7 +81,7 @@ export function sendOnBehalf<Request extends Fields, Response extends Fields>(
       const isOfRequest = readResponseHeader(reader, apiKey, version) === CORRELATION_ID && !reader.failed;
       const response = isOfRequest ? codecOf(api.response).decode(reader, version) : null;
       if (response !== null) answered(response);
-      else answered(null, { failure: 'refused', why: `the node has sent a malformed response to ${apiName(apiKey)}` });
+      else answered(null, malformed(`the node has sent a malformed response to ${apiName(apiKey)}`));
     });
   });
 }
@@ -82,6 +89,11 @@ export function sendOnBehalf<Request extends Fields, Response extends Fields>(
 /** Whether the other node has answered an Envelope by saying that it is not the active controller. */
 export function isAtWrongController(failure: SendingFailure | undefined): boolean {
   return failure?.failure === 'rejected envelope' && failure.errorCode === ErrorCode.NOT_CONTROLLER;
+}
+
+/** Whether another attempt would only keep the controller busy, and fail in the same way. */
+export function wouldFailAgain(failure: SendingFailure | undefined): boolean {
+  return failure?.failure === 'refused' && (failure.cause === 'wrong-length' || failure.cause === 'malformed');
 }
 
 function envelopeOf(kernels: Kernels, client: ClientIdentity, requestData: Uint8Array): EnvelopeRequest {
@@ -93,6 +105,10 @@ function envelopeOf(kernels: Kernels, client: ClientIdentity, requestData: Uint8
 
 function unsupported(apiKey: ApiKey): PeerFailure {
   return { failure: 'unsupported', why: `the node serves no suitable version of ${apiName(apiKey)}` };
+}
+
+function malformed(why: string): PeerFailure {
+  return { failure: 'refused', why, cause: 'malformed' };
 }
 
 const ENVELOPE = { request: envelopeRequest, response: envelopeResponse };

@@ -76,7 +76,12 @@ test('no request waits behind a reassignment, unless eight of them are unanswere
   deepEqual(connections.length, 9);
 });
 
-test('a forwarded request is repeated after its connection was lost, but not after a response that is too long', () => {
+test('a forwarded request is repeated after its connection was lost, but not after a too long or malformed response', () => {
+  checkFailsAfter('01000001');
+  checkFailsAfter('00000006 00000001 00 00');
+});
+
+function checkFailsAfter(responseHex: string): void {
   const machine = new LogMachine(1);
   const connections: SocketEvents[] = [];
   const connect = (_host: string, _port: number, events: SocketEvents) => {
@@ -112,9 +117,9 @@ test('a forwarded request is repeated after its connection was lost, but not aft
   };
   link.executor(Call.CreateTopics, () => outcomes.push('executed here')).execute(call as ReceivedCall);
   greeted()!.ended();
-  receive(greeted()!, '01000001');
+  receive(greeted()!, responseHex);
   deepEqual([greeted() === undefined, outcomes], [true, ['failed']]);
-});
+}
 
 test('long requests that wait for the controller are limited, and keep out no short ones', () => {
   const endings: (() => void)[] = [];

@@ -4,7 +4,7 @@ import { ByteReader, ByteWriter } from '../../../src/base/bytes.ts';
 import { Call } from '../../../src/calls/table.ts';
 import type { Peers } from '../../../src/client/peers.ts';
 import { ServedVersions } from '../../../src/client/served_versions.ts';
-import { sendOnBehalf } from '../../../src/control/requests/on_behalf.ts';
+import { sendOnBehalf, wouldFailAgain } from '../../../src/control/requests/on_behalf.ts';
 import { ApiKey } from '../../../src/protocol/api_keys.ts';
 import { codecOf } from '../../../src/protocol/codec.ts';
 import { ErrorCode } from '../../../src/protocol/errors.ts';
@@ -16,7 +16,7 @@ const CLIENT = { principal: 'User:a:b', isByToken: true, clientId: 'app', addres
 const api = Call.CreateTopics;
 
 /** Forwards a CreateTopics request of this version to a controller that serves versions 2 to 6. */
-function forward(apiVersion: number, address = CLIENT.address) {
+function forward(apiVersion: number, address = CLIENT.address, name = 't') {
   const served = new ServedVersions([{ apiKey: ApiKey.CreateTopics, minVersion: 2, maxVersion: 6 }], 'node');
   const outcomes: unknown[] = [];
   let envelope!: EnvelopeRequest;
@@ -29,11 +29,14 @@ function forward(apiVersion: number, address = CLIENT.address) {
     },
   } as unknown as Peers;
   const sender = { client: { ...CLIENT, address }, apiVersion };
-  sendOnBehalf(simKernels, sender, { peers, nodeId: 1, api, body: { topics: [] } }, (response, failure) =>
-    outcomes.push(response ?? failure!.failure),
+  const topics = [{ name, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }];
+  sendOnBehalf(simKernels, sender, { peers, nodeId: 1, api, body: { topics } }, (response, failure) =>
+    outcomes.push(response ?? (wouldFailAgain(failure) ? 'final' : failure!.failure)),
   );
   const header = new RequestHeader();
-  readRequestHeader(new ByteReader(simKernels.decodeText).resetTo(envelope.requestData), header);
+  if (outcomes.length === 0) {
+    readRequestHeader(new ByteReader(simKernels.decodeText).resetTo(envelope.requestData), header);
+  }
   return { envelope, header, respond, outcomes };
 }
 
@@ -68,5 +71,10 @@ test('only a complete response to the request in the envelope is passed on', () 
   }
   respond({ errorCode: ErrorCode.UNSUPPORTED_VERSION, responseData: null });
   respond({ errorCode: ErrorCode.NOT_CONTROLLER, responseData: whole });
-  assert.deepEqual(outcomes, [response, 'refused', 'refused', 'refused', 'unsupported', 'rejected envelope']);
+  assert.deepEqual(outcomes, [response, 'final', 'final', 'final', 'unsupported', 'rejected envelope']);
+});
+
+test('a request is not sent if a name has grown too long for the protocol', () => {
+  const { envelope, outcomes } = forward(4, CLIENT.address, '\ufffd'.repeat(11_000));
+  assert.deepEqual([envelope, outcomes], [undefined, ['final']]);
 });
