@@ -5,6 +5,7 @@ import { METADATA_VERSION_OF } from '../metadata/features.ts';
 import type { MetadataImage } from '../metadata/metadata_image.ts';
 import { metadataRecord } from '../metadata/metadata_record.ts';
 import { RECORDS_PER_APPEND_MAX, type MetadataRecord } from '../metadata/records.ts';
+import { tokenBytes } from '../metadata/security_image.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import type { CreateDelegationTokenRequest } from '../protocol/schema/38_create_delegation_token.ts';
 import {
@@ -38,6 +39,7 @@ export interface PlannedToken {
  */
 export class DelegationTokens {
   readonly #config: DelegationTokenConfig;
+  readonly #bytesMax: number;
   readonly #hmacOf: ((tokenId: string) => Uint8Array) | null;
   /**
    * Requests name a token by its HMAC, which the metadata does not contain. So it is computed once for each token. The map
@@ -51,8 +53,9 @@ export class DelegationTokens {
   readonly #followed = new WeakSet<object>();
 
   /** @param hmacOf null if tokens are switched off */
-  constructor(config: DelegationTokenConfig, hmacOf: ((tokenId: string) => Uint8Array) | null) {
+  constructor(config: DelegationTokenConfig, hmacOf: ((tokenId: string) => Uint8Array) | null, heapBytes: number) {
     this.#config = config;
+    this.#bytesMax = heapBytes * HEAP_SHARE_MAX;
     this.#hmacOf = hmacOf;
   }
 
@@ -74,7 +77,9 @@ export class DelegationTokens {
     }
     if (request.renewers.length > RENEWERS_MAX) return rejection(ErrorCode.POLICY_VIOLATION);
     const renewers = request.renewers.map(principalOf);
-    if (!hasSpace(image, owner, [owner, requester, ...renewers])) return rejection(ErrorCode.POLICY_VIOLATION);
+    if (!hasSpace(image, owner, [owner, requester, ...renewers], this.#bytesMax)) {
+      return rejection(ErrorCode.POLICY_VIOLATION);
+    }
     if (this.#idByHmac.size > 2 * TOKENS_MAX) this.#follow(image.tokens.tokens);
     this.#remember(tokenId);
     const maxTimestamp = after(wallMs, atMost(request.maxLifetimeMs, this.#config.lifetimeMsMax));
@@ -148,10 +153,17 @@ export class DelegationTokens {
 }
 
 /** Every user may create tokens, and every thread keeps them in memory. One owner cannot use up the space of all. */
-function hasSpace({ tokens: { tokens } }: TokenState['image'], owner: string, principals: readonly string[]): boolean {
+function hasSpace(
+  { tokens: { tokens, bytes } }: TokenState['image'],
+  owner: string,
+  principals: readonly string[],
+  bytesMax: number,
+): boolean {
   const characters = principals.reduce((sum, { length }) => sum + length, 0);
-  if (tokens.size >= TOKENS_MAX || characters > PRINCIPAL_CHARACTERS_MAX) return false;
-  return [...tokens.values()].filter((token) => token.owner === owner).length < TOKENS_OF_OWNER_MAX;
+  if (tokens.size >= TOKENS_MAX || bytes >= bytesMax || characters > PRINCIPAL_CHARACTERS_MAX) return false;
+  const owned = [...tokens.values()].filter((token) => token.owner === owner);
+  const ownedBytes = owned.reduce((sum, token) => sum + tokenBytes(token), 0);
+  return owned.length < OWNER_SHARE_MAX * TOKENS_MAX && ownedBytes < OWNER_SHARE_MAX * bytesMax;
 }
 
 function expiringAt(token: Omit<DelegationTokenRecord, 'expirationTimestamp'>, wallMs: bigint): PlannedToken {
@@ -193,7 +205,9 @@ function rejection(errorCode: ErrorCode): DecisionRejection {
 const NEVER = BigInt(Number.MAX_SAFE_INTEGER);
 const HMAC_BYTES = 64;
 const TOKENS_MAX = 50_000;
-const TOKENS_OF_OWNER_MAX = 10_000;
+const HEAP_SHARE_MAX = 1 / 16;
+/** Of the number of tokens, and of their memory. */
+const OWNER_SHARE_MAX = 1 / 5;
 /** A renewer with a short name takes several times as much memory as its characters. */
 const RENEWERS_MAX = 50;
 /** Of the owner, the requester and the renewers of a token together. */

@@ -107,20 +107,39 @@ function isSameAcl(one: AccessControlEntryRecord, other: AccessControlEntryRecor
 /** Delegation tokens by id (KIP-48). */
 export class TokensImage {
   readonly #tokens = new Map<string, DelegationTokenRecord>();
+  #bytes = 0;
+
+  /** The memory of all tokens. */
+  get bytes(): number {
+    return this.#bytes;
+  }
 
   get tokens(): ReadonlyMap<string, DelegationTokenRecord> {
     return this.#tokens;
   }
 
   set(token: DelegationTokenRecord): void {
+    this.#bytes += tokenBytes(token) - tokenBytes(this.#tokens.get(token.tokenId));
     this.#tokens.set(token.tokenId, token);
   }
 
   remove(id: string): void {
+    this.#bytes -= tokenBytes(this.#tokens.get(id));
     this.#tokens.delete(id);
   }
 
   takeOver(next: TokensImage): void {
     replaceEntries(this.#tokens, next.#tokens);
+    this.#bytes = next.#bytes;
   }
 }
+
+/** Estimates the memory of a token, with two bytes a character. */
+export function tokenBytes(token: DelegationTokenRecord | undefined): number {
+  if (token === undefined) return 0;
+  const renewerBytes = token.renewers.reduce((sum, { length }) => sum + RENEWER_BYTES + 2 * length, 0);
+  return TOKEN_BYTES + 2 * (token.owner.length + token.requester.length) + renewerBytes;
+}
+
+const TOKEN_BYTES = 384;
+const RENEWER_BYTES = 32;

@@ -25,9 +25,15 @@ const ofAlice = new Rights(
 );
 
 /** Each method returns when the token expires, or the name of the error. */
-function setUp({ lifetimeMsMax = 1000, renewalMsMax = 300, isEnabled = true, image = emptyImage() } = {}) {
+function setUp({
+  lifetimeMsMax = 1000,
+  renewalMsMax = 300,
+  isEnabled = true,
+  image = emptyImage(),
+  heapBytes = Infinity,
+} = {}) {
   const config = { secretKey: null, lifetimeMsMax, renewalMsMax, sweepIntervalMs: 1 };
-  const tokens = new DelegationTokens(config, isEnabled ? hmacOf : null);
+  const tokens = new DelegationTokens(config, isEnabled ? hmacOf : null, heapBytes);
   const outcome = (planned: PlannedToken | DecisionRejection): bigint | string => {
     const plan = commit(image, planned);
     return typeof plan === 'string' ? plan : plan.token.expirationTimestamp;
@@ -127,4 +133,15 @@ test('no token is created without a secret key, for other renewers than users, o
   for (let at = 1; at < 10_000; at++) image.tokens.set({ ...token, tokenId: String(at) });
   equal(create(0, {}, 'b'), 'POLICY_VIOLATION');
   equal(create(0, { ownerPrincipalType: 'User', ownerPrincipalName: 'bob' }, 'b'), 300n);
+});
+
+test('the memory of the tokens of one owner, and of all, is limited by the heap', () => {
+  const { image, create, renew, sweep } = setUp({ heapBytes: 320_000 });
+  const long = renewer('x'.repeat(2000));
+  const forBob = { ownerPrincipalName: 'bob' };
+  deepEqual([create(0, long), create(0, {}, 'b'), create(0, forBob, 'b')], [300n, 'POLICY_VIOLATION', 300n]);
+  for (const id of 'cdef') image.tokens.set({ ...image.tokens.tokens.get('a')!, tokenId: id, owner: id });
+  deepEqual([create(0, forBob, 'g'), renew(1, 0n)], ['POLICY_VIOLATION', 301n]);
+  sweep(2000);
+  equal(image.tokens.bytes, 0);
 });

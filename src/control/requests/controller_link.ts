@@ -90,7 +90,7 @@ export class ControllerLink {
   readonly #clients: Peers[] = [];
   readonly #newClient: () => Peers;
   readonly #forwarded: ForwardedRequests;
-  readonly #held = new HeldRequests();
+  readonly #held: HeldRequests;
   readonly #clock: Clock;
   readonly #ports: ControlPorts;
   readonly #authorizer: Authorizer;
@@ -127,6 +127,7 @@ export class ControllerLink {
     this.#forLarge = this.#newClient();
     this.#forSuspect = this.#newClient();
     this.#forwarded = new ForwardedRequests(clock, REQUEST_TIMEOUT_MS);
+    this.#held = new HeldRequests(ports.threads.heap().limitBytes);
     this.#heartbeatPatienceMs = config.membership.sessionTimeoutMs / 4;
     this.#clock = clock;
     this.#ports = ports;

@@ -6,8 +6,14 @@ import type { ReceivedCall } from '../../calls/call_header.ts';
  */
 export class HeldRequests {
   /** Short requests count apart, so that a few long ones cannot keep them out. */
-  readonly #ofShort = { freeBytes: BYTES_MAX };
-  readonly #ofLong = { freeBytes: BYTES_MAX };
+  readonly #ofShort: Share;
+  readonly #ofLong: Share;
+
+  constructor(heapBytes: number) {
+    const freeBytes = Math.min(BYTES_MAX, Math.floor(heapBytes * HEAP_SHARE_MAX));
+    this.#ofShort = { freeBytes };
+    this.#ofLong = { freeBytes };
+  }
 
   /** Whether a call with arguments of this size may be decoded. This node's own calls always may. */
   hasSpaceFor({ client }: ReceivedCall, bodyBytes: number): boolean {
@@ -33,12 +39,17 @@ export class HeldRequests {
     };
   }
 
-  #shareOf(bodyBytes: number): { freeBytes: number } {
+  #shareOf(bodyBytes: number): Share {
     return bodyBytes > SHORT_BYTES_MAX ? this.#ofLong : this.#ofShort;
   }
 }
 
+interface Share {
+  freeBytes: number;
+}
+
 const BYTES_MAX = 256 * 1024 * 1024;
+const HEAP_SHARE_MAX = 1 / 16;
 const SHORT_BYTES_MAX = 1024;
 /** Estimates. */
 const CALL_BYTES = 2048;

@@ -47,7 +47,7 @@ export class SecurityChanges {
     this.#decider = decider;
     this.#decisions = new RequestDecisions(ports, decider);
     this.#hmacOf = tokenHmacs(ports, config.delegationTokens.secretKey);
-    this.#tokens = new DelegationTokens(config.delegationTokens, this.#hmacOf);
+    this.#tokens = new DelegationTokens(config.delegationTokens, this.#hmacOf, ports.threads.heap().limitBytes);
   }
 
   executors(): readonly Executor[] {

@@ -19,7 +19,7 @@ import { nodeConfig, roomySettings } from '../../simulation/product.ts';
 import { simKernels } from '../../simulation/ports/sim_kernels.ts';
 
 /** Returns the link of a node whose active controller is at other:9093. */
-function linkOver(network: object, { clock }: LogMachine): ControllerLink {
+function linkOver(network: object, { clock }: LogMachine, limitBytes = Infinity): ControllerLink {
   const metadata = {
     isActiveController: false,
     member: { hasForeignLeader: false },
@@ -27,7 +27,7 @@ function linkOver(network: object, { clock }: LogMachine): ControllerLink {
     addressOf: (nodeId: number) => ({ nodeId, host: 'other', port: 9093 }),
   };
   return new ControllerLink(
-    { clock, kernels: simKernels, network } as unknown as ControlPorts,
+    { clock, kernels: simKernels, network, threads: { heap: () => ({ limitBytes }) } } as unknown as ControlPorts,
     nodeConfig('node', roomySettings),
     metadata as unknown as ClusterMetadata,
     PLAIN_LINK,
@@ -122,8 +122,13 @@ function checkFailsAfter(responseHex: string): void {
 }
 
 test('long requests that wait for the controller are limited, and keep out no short ones', () => {
+  checkHoldsThree(400_000, Infinity);
+  checkHoldsThree(25_000, 256 * 2 ** 20);
+});
+
+function checkHoldsThree(elements: number, heapBytes: number): void {
   const endings: (() => void)[] = [];
-  const executor = linkOver({}, new LogMachine(1)).executor(Call.ElectLeaders, (_body, answer, fail) => {
+  const executor = linkOver({}, new LogMachine(1), heapBytes).executor(Call.ElectLeaders, (_body, answer, fail) => {
     endings.push(endings.length === 0 ? fail : () => answer({ replicaElectionResults: [] }));
   });
   const client = { principal: 'User:a', isByToken: false, clientId: '', address: '127.0.0.1', listener: 0 };
@@ -138,7 +143,7 @@ test('long requests that wait for the controller are limited, and keep out no sh
     return !hasFailed;
   };
   for (let round = 0; round < 2; round++) {
-    deepEqual([400_000, 400_000, 400_000, 1_000, 1].map(isAdmitted), [true, true, true, false, true]);
+    deepEqual([elements, elements, elements, 1_000, 1].map(isAdmitted), [true, true, true, false, true]);
     for (const end of endings.splice(0)) end();
   }
-});
+}

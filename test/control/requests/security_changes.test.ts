@@ -22,7 +22,7 @@ test('expired tokens are swept at each interval, and at once again if they did n
   for (let at = 0; at <= 10_000; at++) add(String(at), 0n);
   add('later', 5n);
   let nowMs = 0;
-  const ports = { clock: { wallMs: () => nowMs } } as ControlPorts;
+  const ports = { threads: { heap: () => ({ limitBytes: Infinity }) }, clock: { wallMs: () => nowMs } } as ControlPorts;
   const config = resolveNode('delegation.token.secret.key=k\ndelegation.token.expiry.check.interval.ms=10');
   const decider: Decider = { decide: (plan) => void commit(image, { records: plan({ image } as DecidedState) }) };
   const changes = new SecurityChanges(ports, config, decider, {} as ControllerLink, {});
