@@ -10,6 +10,7 @@ import { forwardedHandler, NOT_DONE } from './forwarded_call.ts';
  *     served by  control, forwarded
  *     bound      the frame
  *     errors     UNSUPPORTED_VERSION NOT_CONTROLLER REQUEST_TIMED_OUT KAFKA_STORAGE_ERROR CLUSTER_AUTHORIZATION_FAILED
+ *                INVALID_REGISTRATION
  */
 export const controllerRegistrationHandler = forwardedHandler({
   kind: Call.ControllerRegistration,

@@ -5,6 +5,7 @@ import type { MetadataImage } from '../metadata/metadata_image.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import type { BrokerRegistrationRequest } from '../protocol/schema/62_broker_registration.ts';
 import type { DecidedState, DecisionRejection } from './decider.ts';
+import { hasSpaceForRegistration, NO_SPACE_FOR_REGISTRATION } from './registration_budget.ts';
 
 export interface AdmissionRules {
   readonly clusterId: string;
@@ -38,6 +39,9 @@ export function rejectRegistration(
   if (request.isMigratingZkBroker) {
     return rejection(ErrorCode.BROKER_ID_NOT_REGISTERED, 'Brokers that use ZooKeeper cannot register.');
   }
+  const { listeners: endpoints, features, rack, logDirs: logDirectories } = request;
+  const next = { endpoints, features, rack, logDirectories };
+  if (!hasSpaceForRegistration(image.cluster, next, present)) return NO_SPACE_FOR_REGISTRATION;
   return rejectDirectories(request, image) ?? rejectListeners(request) ?? rejectFeatures(request, image, rules);
 }
 
@@ -60,9 +64,10 @@ function rejectDirectories({ brokerId, logDirs }: BrokerRegistrationRequest, ima
   if (image.features.metadataVersion < METADATA_VERSION_OF.directoryAssignment) return null;
   if (logDirs.length === 0) return invalid('The request names no log directory.');
   if (logDirs.some(isReserved)) return invalid('The id of a log directory is reserved.');
-  if (new Set(logDirs).size < logDirs.length) return invalid('Two log directories have the same id.');
+  const named = new Set(logDirs);
+  if (named.size < logDirs.length) return invalid('Two log directories have the same id.');
   for (const { id, logDirectories } of image.cluster.brokers.values()) {
-    const shared = id === brokerId ? undefined : logDirs.find((directory) => logDirectories.includes(directory));
+    const shared = id === brokerId ? undefined : logDirectories.find((directory) => named.has(directory));
     if (shared !== undefined) return invalid(`Log directory ${shared} belongs to broker ${id}.`);
   }
   return null;

@@ -26,6 +26,7 @@ import { SignsOfLife } from './signs_of_life.ts';
 import { decideInParts } from './decision_parts.ts';
 import { PartitionRequests, type PartitionRequestsOptions } from './partition_requests.ts';
 import { Registration } from './registration.ts';
+import { hasSpaceForRegistration, NO_SPACE_FOR_REGISTRATION } from './registration_budget.ts';
 
 export interface BrokerRequestsOptions extends PartitionRequestsOptions {
   readonly clusterId: string;
@@ -161,6 +162,9 @@ export class BrokerRequests {
           return { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage: 'A security protocol is unknown.' };
         }
         const controller = { controllerId, incarnationId, endpoints: listeners, features };
+        const { cluster } = state.image;
+        const present = cluster.controllers.get(controllerId);
+        if (!hasSpaceForRegistration(cluster, controller, present)) return NO_SPACE_FOR_REGISTRATION;
         return this.#registration(state).registerController(controller);
       },
       (rejection) => answer({ throttleTimeMs: 0, ...(rejection ?? DONE) }),
@@ -290,7 +294,12 @@ export class BrokerRequests {
       parts.push(registration.loseDirectories(brokerId, offlineLogDirs));
     }
     if (metadataVersion >= METADATA_VERSION_OF.cordonedLogDirectories && cordonedLogDirs !== null) {
-      parts.push(registration.cordonDirectories(brokerId, cordonedLogDirs));
+      const { cluster } = state.image;
+      const present = cluster.brokers.get(brokerId)!;
+      // Without space the heartbeat still counts, because rejecting it would fence the broker.
+      if (hasSpaceForRegistration(cluster, { ...present, cordonedLogDirectories: cordonedLogDirs }, present)) {
+        parts.push(registration.cordonDirectories(brokerId, cordonedLogDirs));
+      }
     }
     return parts.flat();
   }

@@ -313,3 +313,23 @@ test('a controller is registered, if the metadata.version has registrations of c
   equal(cluster.controller.reader.image.cluster.controllers.get(5)?.incarnationId, incarnation(5));
   equal(register(new ModelCluster(level('metadata.version', 14))), ErrorCode.UNSUPPORTED_VERSION);
 });
+
+test('registrations are limited, each and together, but a registered node can always register again', () => {
+  const cluster = new ModelCluster();
+  const listener = { name: 'A', host: 'a'.repeat(30_000), port: 1, securityProtocol: 0 };
+  const listenersOf = (length: number) => Array.from({ length }, () => listener);
+  const listeners = listenersOf(4);
+  const registerController = (controllerId: number): number =>
+    cluster.answer<{ errorCode: number }>((answer) =>
+      cluster.controller.requests.registerController(
+        { controllerId, incarnationId: incarnation(5), zkMigrationReady: false, listeners, features: [] },
+        answer as (response: object) => void,
+      ),
+    ).errorCode;
+  equal(cluster.register(1, { listeners: listenersOf(5) }).errorCode, ErrorCode.INVALID_REGISTRATION);
+  equal(cluster.register(1, { listeners }).errorCode, ErrorCode.NONE);
+  const errorCodes = Array.from({ length: 140 }, (_, id) => registerController(id));
+  equal(errorCodes.indexOf(ErrorCode.INVALID_REGISTRATION), 137);
+  equal(cluster.register(2, { listeners }).errorCode, ErrorCode.INVALID_REGISTRATION);
+  deepEqual([registerController(0), cluster.register(1, { listeners }).errorCode], [ErrorCode.NONE, ErrorCode.NONE]);
+});
