@@ -10,6 +10,8 @@ export type EncodeText = (text: string) => Uint8Array;
 export const ARRAY_ELEMENTS_MAX = 1_000_000;
 /** Maximum number of elements of one array in stored records and in this node's own answers. No real array is as large. */
 export const OWN_ARRAY_ELEMENTS_MAX = 0x3fff_ffff;
+/** Estimate of the heap that one array element of a request takes until the request is answered. */
+export const DECODED_ELEMENT_BYTES = 256;
 /** Maximum number of tagged fields of one struct, as in Apache Kafka. */
 export const TAGGED_FIELDS_MAX = 10_000;
 

@@ -119,3 +119,18 @@ function readClient(reader: ByteReader): ClientIdentity {
   };
   return { ...client, payer };
 }
+
+/** Returns a call that runs `ended` just before it is answered or fails. */
+export function withEnding(call: ReceivedCall, ended: () => void): ReceivedCall {
+  return {
+    ...call,
+    answer(write) {
+      ended();
+      call.answer(write);
+    },
+    fail() {
+      ended();
+      call.fail();
+    },
+  };
+}

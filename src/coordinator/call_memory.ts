@@ -1,4 +1,4 @@
-import type { ReceivedCall } from '../calls/call_header.ts';
+import { withEnding, type ReceivedCall } from '../calls/call_header.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import type { CoordinatorApi } from './coordinator_kind.ts';
 
@@ -23,17 +23,7 @@ export class CallMemory {
       share.bytes += newBytes - bytes;
       bytes = newBytes;
     };
-    const counted: ReceivedCall = {
-      ...call,
-      answer: (write) => {
-        count(0);
-        call.answer(write);
-      },
-      fail: () => {
-        count(0);
-        call.fail();
-      },
-    };
+    const counted = withEnding(call, () => count(0));
     count(idLength + bodyBytes);
     api.execute(counted, state, (elements) => count(idLength + Math.max(bodyBytes, elements * ELEMENT_BYTES)));
   }

@@ -1,4 +1,5 @@
 import { collectGarbage } from '../platform/spare_heap.ts';
+import { heap } from '../platform/threads.ts';
 
 /**
  * Whether the heap of this thread can take so many more bytes. If not, it starts a collection, so that garbage does not keep
@@ -9,8 +10,8 @@ import { collectGarbage } from '../platform/spare_heap.ts';
  */
 export function hasHeapFor(bytes: number): boolean {
   if (bytes <= UNCHECKED_BYTES_MAX) return true;
-  const heap = process.getBuiltinModule('node:v8').getHeapStatistics();
-  if (heap.used_heap_size + bytes <= USED_SHARE_MAX * heap.heap_size_limit) return true;
+  const { usedBytes, limitBytes } = heap();
+  if (usedBytes + bytes <= USED_SHARE_MAX * limitBytes) return true;
   if (!isCollecting) {
     isCollecting = true;
     void collectGarbage().then(() => setTimeout(() => (isCollecting = false), COLLECTION_PAUSE_MS).unref());

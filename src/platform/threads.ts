@@ -62,7 +62,8 @@ export function shardLimits(groupBytes: number, transactionBytes: number): Requi
 
 export const keepsLoadOrder = process.arch === 'x64';
 
-function heap(): ReturnType<Threads['heap']> {
+/** Measures the heap of the calling thread. */
+export function heap(): ReturnType<Threads['heap']> {
   const statistics = process.getBuiltinModule('node:v8').getHeapStatistics();
   return { usedBytes: statistics.used_heap_size, limitBytes: statistics.heap_size_limit };
 }

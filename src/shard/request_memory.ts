@@ -1,5 +1,6 @@
 import type { DecodedShare, Request } from '../api/request.ts';
 import { apiTable } from '../api/table.ts';
+import { DECODED_ELEMENT_BYTES } from '../base/bytes.ts';
 import { ApiKey } from '../protocol/api_keys.ts';
 
 /**
@@ -54,7 +55,7 @@ export class RequestMemory {
   /** Counts a request that keeps this many decoded elements, and the texts of this many bytes, until it is answered. */
   holdDecoded(request: Request, elements: number, textBytes: number): void {
     // One character beyond Latin-1 makes each character of its string take two bytes.
-    request.decodedBytes = Math.max(elements * ELEMENT_BYTES, 2 * textBytes, REQUEST_BYTES);
+    request.decodedBytes = Math.max(elements * DECODED_ELEMENT_BYTES, 2 * textBytes, REQUEST_BYTES);
     request.decodedShare!.freeBytes -= request.decodedBytes;
   }
 
@@ -64,7 +65,7 @@ export class RequestMemory {
    */
   holdProduce(request: Request): boolean {
     const { response, details, errorTexts } = request;
-    const bytes = response.position + (details === null ? 0 : (details.length + errorTexts) * ELEMENT_BYTES);
+    const bytes = response.position + (details === null ? 0 : (details.length + errorTexts) * DECODED_ELEMENT_BYTES);
     if (bytes <= FREE_PRODUCE_BYTES) return true;
     request.decodedBytes = bytes;
     request.decodedShare = this.#ofProduce;
@@ -135,8 +136,6 @@ export const APPEND_BYTES = 128;
 const APPENDS_BYTES_MAX = 256 * 1024 * 1024;
 /** The least that a request counts. So the short requests of one API cannot take the whole pool. */
 const REQUEST_BYTES = 512;
-/** An element of an array in a request, with its place in the response. */
-const ELEMENT_BYTES = 256;
 export const SMALL_FRAME_BYTES = 1024;
 const SMALL_REQUESTS_BYTES_MAX = 8 * 1024 * 1024;
 const LARGE_REQUESTS_BYTES_MAX = 128 * 1024 * 1024;

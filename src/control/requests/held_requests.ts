@@ -1,4 +1,5 @@
-import type { ReceivedCall } from '../../calls/call_header.ts';
+import { DECODED_ELEMENT_BYTES } from '../../base/bytes.ts';
+import { withEnding, type ReceivedCall } from '../../calls/call_header.ts';
 
 /**
  * Bounds the decoded requests of clients that control keeps while they wait for the active controller or its quorum. Each
@@ -24,19 +25,9 @@ export class HeldRequests {
   hold(call: ReceivedCall, bodyBytes: number): ReceivedCall {
     const share = this.#shareOf(bodyBytes);
     // A character can take two bytes.
-    const bytes = CALL_BYTES + call.body.elementsRead * ELEMENT_BYTES + 2 * bodyBytes;
+    const bytes = CALL_BYTES + call.body.elementsRead * DECODED_ELEMENT_BYTES + 2 * bodyBytes;
     share.freeBytes -= bytes;
-    return {
-      ...call,
-      answer(write) {
-        share.freeBytes += bytes;
-        call.answer(write);
-      },
-      fail() {
-        share.freeBytes += bytes;
-        call.fail();
-      },
-    };
+    return withEnding(call, () => void (share.freeBytes += bytes));
   }
 
   #shareOf(bodyBytes: number): Share {
@@ -51,6 +42,5 @@ interface Share {
 const BYTES_MAX = 256 * 1024 * 1024;
 const HEAP_SHARE_MAX = 1 / 16;
 const SHORT_BYTES_MAX = 1024;
-/** Estimates. */
+/** An estimate. */
 const CALL_BYTES = 2048;
-const ELEMENT_BYTES = 256;
