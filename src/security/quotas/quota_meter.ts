@@ -50,7 +50,9 @@ export class QuotaMeter {
     // The value is part of the name, so that a debt that was run up at a low rate ends when the rate is raised.
     const bucketName = JSON.stringify([name, value, parts.map(({ entityType }) => entityType), sharedBy]);
     const { set, tag } = buckets.keyOf(regionOf(quota), bucketName, entropy);
-    const amountPerMs = Math.max(AMOUNT_PER_MS_MIN, value / (name === 'request_percentage' ? 100 : 1000));
+    // Apache Kafka commits a quota of NaN, which no use exceeds.
+    const rate = Number.isNaN(value) ? Infinity : value;
+    const amountPerMs = Math.max(AMOUNT_PER_MS_MIN, rate / (name === 'request_percentage' ? 100 : 1000));
     this.#burstMs = Math.min(burstMsOf(name, windows), THROTTLE_MS_MAX);
     // A pause for request time lasts one window at most, so it may never pay the debt. Kafka forgets it with its windows.
     const debtMsMax = name === 'request_percentage' ? this.#burstMs : THROTTLE_MS_MAX;

@@ -103,3 +103,8 @@ test('each throttle time is counted, also if it is not logged', () => {
     [2, 75, 1],
   );
 });
+
+test('a quota of NaN, which Apache Kafka can commit, limits nothing', () => {
+  const meter = meterOf(testContext(new SharedArrayBuffer(quotaBucketsBytes(4))), NaN);
+  deepEqual([meter.charge(1e9, 1), meter.debtMs(1, 1), meter.allowance(1)], [0, 0, Infinity]);
+});
