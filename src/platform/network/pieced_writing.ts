@@ -52,10 +52,13 @@ export class PiecedWriting {
   #feed(): void {
     const stream = this.#stream;
     while (this.#keptBytes > 0 && stream.writable && stream.writableLength === 0) this.#writePiece();
-    if (this.#keptBytes > 0 || !stream.writable) return;
-    this.#views.length = 0;
-    this.#first = 0;
-    if (this.#isEnded) stream.end();
+    // A busy connection may never be without pending bytes, so written views cannot wait for that.
+    if (2 * this.#first >= this.#views.length) {
+      this.#views.copyWithin(0, this.#first);
+      this.#views.length -= this.#first;
+      this.#first = 0;
+    }
+    if (this.#isEnded && this.#keptBytes === 0 && stream.writable) stream.end();
   }
 
   #writePiece(): void {
