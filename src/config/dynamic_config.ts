@@ -7,7 +7,8 @@ import type { NodeConfig } from './node_config.ts';
 import { DEFAULT_REPLICAS_KEY, findWritten, STORED_REPLICAS_KEY } from './replica_defaults.ts';
 import type { ListenerTls } from './tls_config.ts';
 import { withTopicValues } from './topic_config.ts';
-import { InvalidValue, parseConfigValue, type ConfigValue } from './value.ts';
+import { parseStoredValue } from './stored_value.ts';
+import { InvalidValue, type ConfigValue } from './value.ts';
 
 export interface EffectiveConfig {
   readonly config: NodeConfig;
@@ -38,9 +39,12 @@ export class DynamicConfig {
         const key = ofListener === null ? findDynamicKey(name) : ofListener.base;
         // Like Kafka, allow unknown names, because plug-ins may use them. Read-only keys cannot be set this way.
         if (key === null || key.updateMode === 'read-only') continue;
-        const value = parseConfigValue(key, text);
+        const value = parseStoredValue(key, text);
         if (value instanceof InvalidValue) {
-          ignored.push(`${name} in the metadata ${value.requirement}; the value is ignored`);
+          const keeping = KEEPING_VALUES.get(name);
+          if (keeping !== undefined) values.set(name, keeping);
+          const effect = keeping === undefined ? 'the value is ignored' : 'it removes no records until you correct it';
+          ignored.push(`${name} in the metadata ${value.requirement}; ${effect}`);
         } else values.set(ofListener?.normalisedName ?? name, value);
       }
     }
@@ -52,6 +56,18 @@ export class DynamicConfig {
     return [cluster, node];
   }
 }
+
+/**
+ * What holds in place of an unreadable value. Apache Kafka resolves references to config providers, so the real value may
+ * keep more records than the default.
+ */
+const KEEPING_VALUES = new Map<string, ConfigValue>([
+  ['log.cleanup.policy', []],
+  ['log.retention.ms', -1],
+  ['log.retention.bytes', -1],
+  ['log.cleaner.min.compaction.lag.ms', 2 ** 63],
+  ['log.cleaner.delete.retention.ms', 2 ** 63],
+]);
 
 /** Returns the configuration with the values that can change while the node runs. */
 function withDynamicValues(written: NodeConfig, values: ReadonlyMap<string, ConfigValue>): NodeConfig {

@@ -1,7 +1,8 @@
 import type { DynamicConfigs } from './dynamic_configs.ts';
 import { findNodeKey } from './keys.ts';
 import type { WrittenConfig } from './node_config.ts';
-import { InvalidValue, parseConfigValue, type ConfigValue } from './value.ts';
+import { parseStoredValue } from './stored_value.ts';
+import { InvalidValue, type ConfigValue } from './value.ts';
 
 /**
  * Returns the value of a broker config that is in force, or null if there is no such config. For a secret from the
@@ -19,7 +20,7 @@ export function presentValue(
   if (key === null) return null;
   const atStart = written.find((setting) => setting.name === name)?.text;
   for (const text of [node.get(name), cluster.get(name), atStart, key.default]) {
-    const value = typeof text === 'string' ? parseConfigValue(key, text) : null;
+    const value = typeof text === 'string' ? parseStoredValue(key, text) : null;
     if (value !== null && !(value instanceof InvalidValue)) return value;
   }
   return null;

@@ -11,6 +11,7 @@ import {
 import { configSuggestion, nearestName, type NameSearch } from './nearest.ts';
 import type { CleanupPolicy, CompressionType, TimestampType, TopicConfig, WrittenConfig } from './node_config.ts';
 import { configSource, type DynamicConfigs } from './dynamic_configs.ts';
+import { parseStoredValue } from './stored_value.ts';
 import { configValueText, InvalidValue, parseConfigValue, quoted, type ConfigValue } from './value.ts';
 import type { ConfigValues } from './values.ts';
 import { assert } from '../base/assert.ts';
@@ -85,7 +86,7 @@ export function deriveTopicConfig(
   overrides: ReadonlyMap<string, string>,
   search: NameSearch = nearestName,
 ): TopicConfig | InvalidTopicConfig {
-  const { parsed, refused } = parseOverrides(overrides, search, 1);
+  const { parsed, refused } = parseOverrides(overrides, search, 1, parseConfigValue);
   const [first] = refused;
   if (first !== undefined) return new InvalidTopicConfig(first);
   const config = withTopicValues(base, parsed);
@@ -104,7 +105,7 @@ export interface StoredTopicConfig {
  * apply.
  */
 export function storedTopicConfig(base: TopicConfig, stored: ReadonlyMap<string, string>): StoredTopicConfig {
-  const { parsed, refused } = parseOverrides(stored, nearestName, Infinity);
+  const { parsed, refused } = parseOverrides(stored, nearestName, Infinity, parseStoredValue);
   return { config: withTopicValues(base, parsed), ignored: refused };
 }
 
@@ -170,13 +171,14 @@ function parseOverrides(
   overrides: ReadonlyMap<string, string>,
   search: NameSearch,
   refusedMax: number,
+  parse: typeof parseConfigValue,
 ): ParsedOverrides {
   const parsed = new Map<TopicKeyName, ConfigValue>();
   const refused: string[] = [];
   for (const [name, text] of overrides) {
     if (refused.length === refusedMax) break;
     const key = findTopicConfig(name);
-    const value = key === null ? null : parseConfigValue(withOwnBounds(key), text);
+    const value = key === null ? null : parse(withOwnBounds(key), text);
     if (key === null) refused.push(`Unknown topic config name: ${quoted(name)}${suggestion(name, search)}`);
     else if (value instanceof InvalidValue) {
       refused.push(`Invalid value ${quoted(text)} for configuration ${name}: it ${value.requirement}`);

@@ -1,4 +1,5 @@
 import { MIN_INSYNC_KEY, STORED_REPLICAS_KEY } from '../config/replica_defaults.ts';
+import { textToStore } from '../config/stored_value.ts';
 import {
   CLUSTER_DEFAULT,
   configResourceType,
@@ -11,10 +12,11 @@ import { ErrorCode } from '../protocol/errors.ts';
 import { configRecord } from '../protocol/schema/metadata/config_record.ts';
 import { CLUSTER, Operation, Resource } from '../security/authorizer/operations.ts';
 import type { Rights } from '../security/authorizer/rights.ts';
-import { ChangeRejection, changedValue, configOperation, type ConfigChange } from './config_changes.ts';
+import { ChangeRejection, changedValue, configOperation, findConfig, type ConfigChange } from './config_changes.ts';
 import type { EligibleReplicas } from './eligible_replicas.ts';
 import { hasSpaceForConfigs, NO_SPACE_FOR_CONFIGS } from './config_budget.ts';
 import type { ConfigRejection, ConfigValidation } from './config_validation.ts';
+import { isTiered, TIERING_REFUSED } from './tiered_topics.ts';
 
 /** The configs of one resource that a client wants changed. */
 export interface ResourceChange {
@@ -55,6 +57,8 @@ export interface ConfigManagerOptions {
   readonly tracksEligibleReplicas: () => boolean;
   readonly eligibleReplicas: Pick<EligibleReplicas, 'clear'>;
   readonly rights: Rights;
+  /** Whether no further topic may get `remote.storage.enable=true`. */
+  readonly refusesTiering?: boolean;
 }
 
 /**
@@ -154,6 +158,8 @@ export class ConfigManager {
         message: `The topic '${resourceName}' does not exist.`,
       };
     }
+    const becomesTiered = resourceType === configResourceType.topic && isTiered(after) && !isTiered(present);
+    if (becomesTiered && this.#options.refusesTiering === true) return new ChangeRejection(TIERING_REFUSED);
     const grows = [...changes].some(([name, value]) => (value?.length ?? -1) > (present.get(name)?.length ?? -1));
     if (grows && !hasSpaceForConfigs(configs, resourceType, resourceName)) return NO_SPACE_FOR_CONFIGS;
     const records = recordsOf(resource, present, changes);
@@ -257,6 +263,7 @@ function recordsOf(
   changes: Changes,
 ): MetadataRecord[] {
   return [...changes]
+    .map(([name, value]) => [name, value && textToStore(findConfig(resourceType, name), value)] as const)
     .filter(([name, value]) => resourceType === configResourceType.broker || (present.get(name) ?? null) !== value)
     .map(([name, value]) => metadataRecord(configRecord, 0, { resourceType, resourceName, name, value }));
 }

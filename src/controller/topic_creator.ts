@@ -1,6 +1,8 @@
 import { uuidOfRandomBytes, type Uuid } from '../base/uuid.ts';
+import { findTopicConfig } from '../config/keys.ts';
 import { limitedNameSearch } from '../config/nearest.ts';
 import { commandToStoreReplicas, DEFAULT_REPLICAS_KEY, STORED_REPLICAS_KEY } from '../config/replica_defaults.ts';
+import { textToStore } from '../config/stored_value.ts';
 import { deriveTopicConfig, InvalidTopicConfig } from '../config/topic_config.ts';
 import { CLUSTER_DEFAULT, configResourceType } from '../metadata/configs_image.ts';
 import type { TopicDefaults } from '../config/node_config.ts';
@@ -20,6 +22,7 @@ import { MUTATIONS_EXCEEDED, UNLIMITED_MUTATIONS, type MutationQuota } from '../
 import type { DecisionRejection } from './decider.ts';
 import { newPartition, type PartitionPlace } from './new_partition.ts';
 import type { ReplicaPlacer } from './replica_placer.ts';
+import { isTiered, TIERING_REFUSED } from './tiered_topics.ts';
 import { hasSpaceForConfigs, NO_SPACE_FOR_CONFIGS } from './config_budget.ts';
 import { topicNameProblem } from '../metadata/topic_names.ts';
 
@@ -76,6 +79,8 @@ export interface TopicCreatorOptions {
   readonly defaults: () => TopicDefaults;
   readonly entropy: Entropy;
   readonly rights: Rights;
+  /** Whether no further topic may get `remote.storage.enable=true`. */
+  readonly refusesTiering?: boolean;
   /** Unlimited if left out. */
   readonly mutations?: MutationQuota;
   /** Level of `metadata.version`. */
@@ -145,6 +150,7 @@ export class TopicCreator {
       if (value === null) return `Null value not supported for topic configs: ${name}`;
       overrides.set(name, value);
     }
+    if (this.#options.refusesTiering === true && isTiered(overrides)) return TIERING_REFUSED;
     const config = deriveTopicConfig(this.#options.defaults().config, overrides, this.#search);
     return config instanceof InvalidTopicConfig ? config.message : null;
   }
@@ -217,7 +223,7 @@ export class TopicCreator {
           resourceType: configResourceType.topic,
           resourceName: topic.name,
           name,
-          value,
+          value: textToStore(findTopicConfig(name), value!),
         }),
       );
     }

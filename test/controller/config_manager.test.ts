@@ -45,6 +45,7 @@ class Cluster {
         written: [],
         dynamic: (id) => this.configs.ofBroker(id),
       }),
+      refusesTiering: true,
       hasTopic: (name) => name === 'orders',
       tracksEligibleReplicas: () => tracksEligibleReplicas,
       eligibleReplicas: new EligibleReplicas(new ImageView(image, columns, resolveNode(''))),
@@ -387,4 +388,18 @@ test('changing an inherited cleanup policy as a list does not switch on retentio
     assert.deepEqual(cluster.change(type, name, append(key, 'delete')), DONE);
     assert.deepEqual(cluster.change(type, name, append(key, 'compact')), DONE);
   }
+});
+
+test('no config is stored that a broker of Apache Kafka would refuse', () => {
+  const cluster = new Cluster();
+  cluster.replace(topic, 'orders', {
+    'retention.ms': '-1\u00A0',
+    'cleanup.policy': 'compact,\uFEFFdelete',
+    'leader.replication.throttled.replicas': '*,0:1',
+  });
+  assert.deepEqual([...cluster.configs.of(topic, 'orders').values()], ['-1', 'compact,delete', '*']);
+  const tiered = { 'remote.storage.enable': 'TRUE' };
+  assert.equal(cluster.replace(topic, 'orders', tiered)[0], ErrorCode.INVALID_CONFIG);
+  cluster.configs.set(topic, 'orders', 'remote.storage.enable', 'true');
+  assert.equal(cluster.replace(topic, 'orders', tiered)[0], ErrorCode.NONE);
 });

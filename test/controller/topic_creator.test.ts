@@ -37,6 +37,7 @@ interface Controller {
 function controller(partitionsLeft = 1000, rights = ALL_RIGHTS, image = imageWithColumns().image): Controller {
   const creator = new TopicCreator({
     rights,
+    refusesTiering: true,
     image,
     placer: placerOf({ partitionsLeft }),
     defaults: () => resolveNode('').topics,
@@ -201,4 +202,12 @@ test('a topic needs Create on itself or on the cluster, which is checked before 
     INVALID,
     INVALID_REQUEST,
   ]);
+});
+
+test('a new topic gets no config that a broker of Apache Kafka would refuse', () => {
+  const own = controller();
+  create(own, asked('kept', { configs: [{ name: 'retention.ms', value: '-1\u00A0' }] }));
+  assert.equal(own.image.topicByName('kept')!.configs.get('retention.ms'), '-1');
+  const [tiered] = create(own, asked('tiered', { configs: [{ name: 'remote.storage.enable', value: 'true' }] }));
+  assert.ok(tiered instanceof TopicRejection);
 });

@@ -1,0 +1,25 @@
+import { equal } from 'node:assert/strict';
+import { test } from 'node:test';
+import { DynamicConfig } from '../../src/config/dynamic_config.ts';
+import { storedTopicConfig } from '../../src/config/topic_config.ts';
+import { resolveNode } from './sources.ts';
+
+const written = resolveNode('');
+
+function defaultsWith(name: string, text: string) {
+  return new DynamicConfig(written).effective({ cluster: new Map([[name, text]]), node: new Map() }).config.topics
+    .config;
+}
+
+test('a stored retention holds in each spelling that Java reads', () => {
+  for (const text of ['٩٠١', '९०१', '９０１', '901\u001A', `${'0'.repeat(40)}901`]) {
+    equal(storedTopicConfig(written.topics.config, new Map([['retention.ms', text]])).config.retentionMs, 901);
+    equal(defaultsWith('log.retention.ms', text).retentionMs, 901);
+  }
+});
+
+test('a reference to a config provider does not give way to a default that removes records', () => {
+  const reference = `\${file:/etc/kafka/values:key}`;
+  equal(defaultsWith('log.retention.ms', reference).retentionMs, -1);
+  equal(defaultsWith('log.cleanup.policy', reference).cleanupPolicy.length, 0);
+});
