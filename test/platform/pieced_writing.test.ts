@@ -3,9 +3,8 @@ import type { Socket } from 'node:net';
 import { Writable } from 'node:stream';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 import { PiecedWriting } from '../../src/platform/network/pieced_writing.ts';
+import { collectGarbage } from '../../src/platform/spare_heap.ts';
 
 test('a connection that always has pending bytes does not keep those that it has written', async () => {
   const taken: number[] = [];
@@ -24,8 +23,7 @@ test('a connection that always has pending bytes does not keep those that it has
     return new WeakRef(view);
   });
   await setImmediate();
-  setFlagsFromString('--expose-gc');
-  (runInNewContext('gc') as () => void)();
+  await collectGarbage();
   equal(references[3]!.deref(), undefined);
   deepEqual([taken, writing.pendingBytes], [[0, 1, 2, 3, 4, 5, 6, 7, 8], 2]);
 });
