@@ -1,4 +1,4 @@
-import { hostKind } from '../../config/address.ts';
+import { hostKind, octetsOf } from '../../config/address.ts';
 import type { AddressCap } from '../../config/node_config.ts';
 import type { Log } from '../../port/log.ts';
 import type { Network } from '../../port/network.ts';
@@ -23,7 +23,8 @@ export class AddressCaps {
 
   /** Returns the limit of an address, or undefined if it has none of its own. */
   of(address: string): number | undefined {
-    return this.#capOf.get(address);
+    // A socket reports a link-local address with its zone, which resolving drops.
+    return this.#capOf.get(address) ?? this.#capOf.get(address.replace(/%.*/, ''));
   }
 
   configure(overrides: readonly AddressCap[]): void {
@@ -47,7 +48,7 @@ export class AddressCaps {
         });
         resolved();
       };
-      if (hostKind(address) === 'ipv4') found([address]);
+      if (hostKind(address) === 'ipv4') found([octetsOf(address).join('.')]);
       else this.#network.addressesOf(address, found);
     }
     resolved();

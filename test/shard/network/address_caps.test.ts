@@ -46,3 +46,10 @@ test('listeners wait for the host names, and a name that cannot be resolved is l
   equal(isReady, true);
   deepEqual(warnings, [{ name: 'nowhere' }]);
 });
+
+test('a limit applies despite leading zeros or a zone', () => {
+  const { caps, resolve } = unresolvedCaps();
+  caps.configure(['192.168.000.002', 'fe80::1%eth0'].map((address) => ({ address, connectionsMax: 0 })));
+  resolve('fe80::1%eth0', 'fe80::1');
+  deepEqual([caps.of('192.168.0.2'), caps.of('fe80::1%eth0')], [0, 0]);
+});
