@@ -10,7 +10,7 @@ import type { DeleteAclsResponse } from '../protocol/schema/31_delete_acls.ts';
 import { accessControlEntryRecord } from '../protocol/schema/metadata/access_control_entry_record.ts';
 import { removeAccessControlEntryRecord } from '../protocol/schema/metadata/remove_access_control_entry_record.ts';
 import { candidatesOf, selects, type AclFilter } from '../security/authorizer/acl_filter.ts';
-import { parseNetwork } from '../security/authorizer/hosts.ts';
+import { isPortableNetwork } from '../security/authorizer/hosts.ts';
 import { CLUSTER, Operation, Permission, Resource } from '../security/authorizer/operations.ts';
 import type { DecisionRejection } from './decider.ts';
 
@@ -127,7 +127,7 @@ function findFault(acl: Acl, metadataVersion: number): DecisionRejection | null 
     const errorMessage = `A network as the host of an ACL needs metadata.version ${needed} or later.`;
     return { errorCode: ErrorCode.UNSUPPORTED_VERSION, errorMessage };
   }
-  if (parseNetwork(host) !== null) return null;
+  if (isPortableNetwork(host)) return null;
   return invalid(`The host "${host}" is not a network such as 10.0.0.0/8 or 2001:db8::/32.`);
 }
 

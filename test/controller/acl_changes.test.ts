@@ -68,7 +68,7 @@ test('an invalid ACL is rejected alone', () => {
     { resourceType: Resource.Cluster },
     { principal: 'alice' },
     { host: '' },
-    { host: '10.0.0.0/33' },
+    ...['10.0.0.0/33', '10.0.0.0/008', '::ffff:10.0.0.0/104', 'fe80::%eth0/64'].map((host) => ({ host })),
     { resourceType: 99 },
     { resourcePatternType: 99 },
     { operation: 99 },
@@ -81,7 +81,7 @@ test('an invalid ACL is rejected alone', () => {
 
 test('a network as host waits for the metadata.version with which all nodes understand it', () => {
   deepEqual(create(emptyImage(31), [{ host: '10.0.0.0/8' }, { host: '10.0.0.1' }]), ['UNSUPPORTED_VERSION', 'NONE']);
-  deepEqual(create(emptyImage(32), [{ host: '10.0.0.0/8' }]), ['NONE']);
+  deepEqual(create(emptyImage(32), [{ host: '10.0.0.0/8' }, { host: '::1/128' }]), ['NONE', 'NONE']);
 });
 
 test('beyond the limit of their number or their length, no ACL of a request is created', () => {

@@ -33,8 +33,28 @@ export function hostCovers(host: string, address: string, octets: readonly numbe
   if (host === WILDCARD || host === address) return true;
   // IPv4 addresses have only one form.
   if (!host.includes('/') && !host.includes(':')) return false;
-  const network = parseNetwork(host);
+  const network = parseNetwork(host) ?? parseJavaNetwork(host);
   return network !== null && contains(network, octets);
+}
+
+/**
+ * Parses the further spellings of an IPv6 network that Apache Kafka stores and obeys: with brackets, a sign or leading zeros.
+ * A denial must hold on every broker.
+ */
+function parseJavaNetwork(text: string): Network | null {
+  const plain = text
+    .replace(/^\[([^\]]+)\]\//, '$1/')
+    .replace(/\/(?:\+|-(?=0+$))/, '/')
+    .replaceAll(/\b0+(?=[\da-f])/gi, '');
+  const network = plain.includes('/') ? parseNetwork(plain) : null;
+  return network?.octets.length === 16 ? network : null;
+}
+
+/** Whether a text is a network that the brokers of Apache Kafka read too. They ignore an ACL with any other. */
+export function isPortableNetwork(text: string): boolean {
+  if (parseNetwork(text) === null || text.includes('%')) return false;
+  const [address = '', length = ''] = text.split('/');
+  return address.includes(':') ? !contains(IPV4_MAPPED, octetsOf(address)) : length.length <= 2;
 }
 
 function contains(network: Network, octets: readonly number[]): boolean {
