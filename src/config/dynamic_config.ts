@@ -1,4 +1,3 @@
-import { parseAddressCaps } from './address_caps.ts';
 import type { DynamicConfigs } from './dynamic_configs.ts';
 import { needsStartFile, tlsOfNode, withDynamicTls, withOnlyDynamicTrust } from './dynamic_tls.ts';
 import { findDynamicKey, TOPIC_CONFIGS, type NumberKey, type TopicKeyName } from './keys.ts';
@@ -7,7 +6,7 @@ import type { NodeConfig } from './node_config.ts';
 import { DEFAULT_REPLICAS_KEY, findWritten, STORED_REPLICAS_KEY } from './replica_defaults.ts';
 import type { ListenerTls } from './tls_config.ts';
 import { withTopicValues } from './topic_config.ts';
-import { parseStoredValue } from './stored_value.ts';
+import { parseStoredCaps, parseStoredValue } from './stored_value.ts';
 import { InvalidValue, type ConfigValue } from './value.ts';
 
 export interface EffectiveConfig {
@@ -48,7 +47,7 @@ export class DynamicConfig {
         } else values.set(ofListener?.normalisedName ?? name, value);
       }
     }
-    return { config: withTls(withDynamicValues(this.#written, values), dynamic, ignored), ignored };
+    return { config: withTls(withDynamicValues(this.#written, values, ignored), dynamic, ignored), ignored };
   }
 
   /** The layers of configs in the metadata, the one with the highest priority last. */
@@ -69,14 +68,17 @@ const KEEPING_VALUES = new Map<string, ConfigValue>([
   ['log.cleaner.delete.retention.ms', 2 ** 63],
 ]);
 
-/** Returns the configuration with the values that can change while the node runs. */
-function withDynamicValues(written: NodeConfig, values: ReadonlyMap<string, ConfigValue>): NodeConfig {
+/** Returns the configuration with the values that can change while the node runs. Adds to `ignored`. */
+function withDynamicValues(
+  written: NodeConfig,
+  values: ReadonlyMap<string, ConfigValue>,
+  ignored: string[],
+): NodeConfig {
   const number = (name: NumberKey, otherwise: number): number => (values.get(name) as number | undefined) ?? otherwise;
   const { listeners, network, storage, replication, topics } = written;
   const ofListener = (listener: string, name: NumberKey, otherwise: number): number =>
     (values.get(`listener.name.${listener.toLowerCase()}.${name}`) as number | undefined) ?? otherwise;
   const caps = values.get('max.connections.per.ip.overrides') as string | undefined;
-  const parsedCaps = caps === undefined ? undefined : parseAddressCaps(caps);
   const verifies = values.get('transaction.partition.verification.enable') as boolean | undefined;
   const setsReplicas = findWritten(written.written, DEFAULT_REPLICAS_KEY) !== undefined;
   return {
@@ -95,9 +97,9 @@ function withDynamicValues(written: NodeConfig, values: ReadonlyMap<string, Conf
       connectionsMax: number('max.connections', network.connectionsMax),
       connectionsPerAddressMax: number('max.connections.per.ip', network.connectionsPerAddressMax),
       connectionsPerAddressOverrides:
-        parsedCaps === undefined || parsedCaps instanceof InvalidValue
+        caps === undefined
           ? network.connectionsPerAddressOverrides
-          : parsedCaps,
+          : parseStoredCaps(caps, network.connectionsPerAddressOverrides, ignored),
       connectionCreationRateMax: number('max.connection.creation.rate', network.connectionCreationRateMax),
     },
     storage: {

@@ -1,5 +1,7 @@
 /** All brokers must read a config in the metadata alike. If one of them keeps fewer records, the other replicas follow it. */
+import { parseAddressCaps } from './address_caps.ts';
 import { THROTTLED_REPLICAS, type ConfigKey } from './config_key.ts';
+import type { AddressCap } from './node_config.ts';
 import { configValueText, InvalidValue, parseConfigValue, type ConfigValue } from './value.ts';
 
 /**
@@ -9,6 +11,14 @@ import { configValueText, InvalidValue, parseConfigValue, type ConfigValue } fro
 export function textToStore(key: ConfigKey | null, text: string): string {
   if (key === null) return text;
   if (key.allowed.pattern === THROTTLED_REPLICAS.pattern && text.includes('*') && text.includes(',')) return '*';
+  // Kafka refuses brackets and empty elements here.
+  if (key.name === 'max.connections.per.ip.overrides' && /\[|(?:^|,) *,|[^ -~]/.test(text)) {
+    return text
+      .replaceAll(/[\s[\]]/g, '')
+      .split(',')
+      .filter((element) => element !== '')
+      .join();
+  }
   // Java trims only the spaces of ASCII. A value that was copied from a web page can have others.
   return /[^\S\p{ASCII}]/u.test(text) ? configValueText(key, text) : text;
 }
@@ -18,8 +28,35 @@ export function parseStoredValue(key: ConfigKey, text: string): ConfigValue | In
   const value = parseConfigValue(key, text);
   if (!(value instanceof InvalidValue)) return value;
   // Java trims control characters, and reads the digits of every script. In some locales it also prints them.
-  const plain = text.replaceAll(/\p{Cc}/gu, ' ').replaceAll(/\p{Nd}/gu, asciiDigit);
+  const plain = withAsciiDigits(text.replaceAll(/\p{Cc}/gu, ' '));
   return parseConfigValue(key, plain.trim().replace(/^([+-]?)0+(?=\d)/, '$1'));
+}
+
+/**
+ * Parses a stored `max.connections.per.ip.overrides` element by element, so that an odd one does not lift the other bans.
+ * Adds to `ignored`.
+ *
+ * @param written the limits of the start file. Its bans stay if an element is unreadable, and all its limits if all are.
+ */
+export function parseStoredCaps(
+  text: string,
+  written: readonly AddressCap[],
+  ignored: string[],
+): readonly AddressCap[] {
+  // In Apache Kafka, a negative count admits nobody.
+  const plain = withAsciiDigits(text)
+    .replaceAll(/:\s*\+/g, ':')
+    .replaceAll(/:\s*-\d+/g, ':0');
+  const elements = plain.split(',').map((element) => parseAddressCaps(element));
+  const caps = elements.flatMap((element) => (element instanceof InvalidValue ? [] : element));
+  const invalid = elements.find((element) => element instanceof InvalidValue);
+  if (invalid === undefined) return caps;
+  ignored.push(`max.connections.per.ip.overrides in the metadata ${invalid.requirement}; such elements are ignored`);
+  return caps.length === 0 ? written : [...written.filter(({ connectionsMax }) => connectionsMax === 0), ...caps];
+}
+
+export function withAsciiDigits(text: string): string {
+  return text.replaceAll(/\p{Nd}/gu, asciiDigit);
 }
 
 /** Converts a digit by its place: Unicode has the ten digits of each script in a row. */

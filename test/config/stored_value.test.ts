@@ -1,6 +1,8 @@
 import { equal } from 'node:assert/strict';
 import { test } from 'node:test';
 import { DynamicConfig } from '../../src/config/dynamic_config.ts';
+import { findNodeKey } from '../../src/config/keys.ts';
+import { textToStore } from '../../src/config/stored_value.ts';
 import { storedTopicConfig } from '../../src/config/topic_config.ts';
 import { resolveNode } from './sources.ts';
 
@@ -22,4 +24,20 @@ test('a reference to a config provider does not give way to a default that remov
   const reference = `\${file:/etc/kafka/values:key}`;
   equal(defaultsWith('log.retention.ms', reference).retentionMs, -1);
   equal(defaultsWith('log.cleanup.policy', reference).cleanupPolicy.length, 0);
+});
+
+const OVERRIDES = 'max.connections.per.ip.overrides';
+
+test('an odd element among the stored limits of addresses lifts no other ban', () => {
+  const cluster = new Map([[OVERRIDES, '10.0.0.1:0,10.0.2:0,10.0.0.3:-1']]);
+  const { config, ignored } = new DynamicConfig(written).effective({ cluster, node: new Map() });
+  const caps = config.network.connectionsPerAddressOverrides;
+  equal(caps.map((cap) => `${cap.address}:${cap.connectionsMax}`).join(), '10.0.0.1:0,10.0.0.3:0');
+  equal(ignored.length, 1);
+});
+
+test('the limits of addresses are stored as Apache Kafka reads them', () => {
+  equal(textToStore(findNodeKey(OVERRIDES), '[::2]:0'), '::2:0');
+  equal(textToStore(findNodeKey(OVERRIDES), 'a:1, ,b:2'), 'a:1,b:2');
+  equal(textToStore(findNodeKey(OVERRIDES), 'a:1, b:2'), 'a:1, b:2');
 });

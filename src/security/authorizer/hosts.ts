@@ -1,4 +1,5 @@
 import { hostKind, isWellFormedHost, octetsOf } from '../../config/address.ts';
+import { withAsciiDigits } from '../../config/stored_value.ts';
 import { WILDCARD } from '../../metadata/acl_index.ts';
 
 /** The addresses whose first `bits` are those of `octets`. A single address is a network in which all bits count. */
@@ -38,11 +39,12 @@ export function hostCovers(host: string, address: string, octets: readonly numbe
 }
 
 /**
- * Parses the further spellings of an IPv6 network that Apache Kafka stores and obeys: with brackets, a sign or leading zeros.
- * A denial must hold on every broker.
+ * Parses the further spellings of an IPv6 network that Apache Kafka stores and obeys: with brackets, a sign, leading zeros
+ * or a length in another script. A denial must hold on every broker.
  */
 function parseJavaNetwork(text: string): Network | null {
   const plain = text
+    .replace(/\/.*/, withAsciiDigits)
     .replace(/^\[([^\]]+)\]\//, '$1/')
     .replace(/\/(?:\+|-(?=0+$))/, '/')
     .replaceAll(/\b0+(?=[\da-f])/gi, '');

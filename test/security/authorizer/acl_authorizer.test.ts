@@ -115,6 +115,7 @@ test('hosts are compared by value, and networks by their leading bits', () => {
     ['[2001:db8::]/32', '2001:db8::1', true],
     ['[2001:db8::]/32', '2001:db9::1', false],
     ['02001:00db8:0::/+0032', '2001:db8::1', true],
+    ['2001:db8::/٣٢', '2001:db8::1', true],
     ['[10.0.0.0]/8', '10.0.0.1', false],
     ['0.0.0.0/0', '::1', false],
     ['::/0', '10.0.0.1', false],
