@@ -18,6 +18,9 @@ export const no = (reason: string): Verdict => ({ isOk: false, reason });
 /** Returns a number with its noun, such as "1 log" or "2 logs". */
 export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
 
+/** A node that has not had the newest metadata for this long is out of touch. It outlasts an ordinary election. */
+export const OUT_OF_TOUCH_MS = 4000;
+
 /** How the node is, as control knows it. */
 export interface HealthReport {
   readonly phase: NodePhase;

@@ -47,7 +47,8 @@ export class NodeHealth {
     this.#beganMs = clock.monotonicMs();
     this.#own = new OwnCondition(config, foundation, node);
     this.#recovery = new LongRecovery(foundation.stalls);
-    this.#roll = new RollCheck({ ports, config, foundation, ailment: () => this.#own.ailment(), askItself: survey });
+    const ailment = (): string => this.#own.ailment(clock.monotonicMs());
+    this.#roll = new RollCheck({ ports, config, foundation, ailment, askItself: survey });
     this.events = new NodeEvents(ports, config, foundation);
     const stages = new StageReader(foundation.memory.shared.stages);
     const { doorbell } = foundation.memory.ofControl;
@@ -72,9 +73,9 @@ export class NodeHealth {
 
   /** What this node tells one that checks whether a restart is safe. */
   condition(): NodeCondition {
-    const { config, foundation } = this.#options;
+    const { ports, config, foundation } = this.#options;
     const { appliedOffset, nextOffset } = foundation.metadata;
-    const ailment = this.#own.ailment();
+    const ailment = this.#own.ailment(ports.clock.monotonicMs());
     return { nodeId: config.nodeId, ailment, metadataEnd: nextOffset, appliedEnd: appliedOffset + 1 };
   }
 

@@ -7,7 +7,15 @@ import { replicaState, RowPlacement } from '../../shared-memory/partition_table.
 import type { Phase } from '../control_phase.ts';
 import type { Foundation } from '../foundation.ts';
 import type { QuorumMember } from '../quorum/quorum_member.ts';
-import { counted, no, yes, type HealthReport, type NodePhase, type Verdict } from './health_messages.ts';
+import {
+  counted,
+  no,
+  OUT_OF_TOUCH_MS,
+  yes,
+  type HealthReport,
+  type NodePhase,
+  type Verdict,
+} from './health_messages.ts';
 import { SPARING_VOTERS } from './roll_decision.ts';
 
 /** What only `ControlThread` knows. */
@@ -66,13 +74,13 @@ export class OwnCondition {
   }
 
   /** Returns why no other node should stop now, in words that follow "node 1". Returns '' if this node is well. */
-  ailment(): string {
+  ailment(nowMs: number): string {
     const { memory, metadata } = this.#foundation;
     const { phase } = this;
     if (phase !== 'running') return `is ${phase}`;
     if (this.#isFenced) return 'is fenced';
     if (metadata.isWithdrawn) return 'has a metadata log that hangs';
-    if (!this.#isInQuorums) return 'has no leader of the quorum, or has not caught up with it';
+    if (!this.#isInQuorums(nowMs)) return 'has no leader of the quorum, or has not caught up with it';
     const candidate = this.#nextVoter();
     if (candidate !== null) return `waits for node ${candidate} to become a voter`;
     if (this.#awaitsSeeds) return 'waits for more seeds to join; start them, or take them out of its millrace.seeds';
@@ -100,9 +108,12 @@ export class OwnCondition {
     return this.#isBroker && this.#broker?.isFenced !== false;
   }
 
-  get #isInQuorums(): boolean {
+  #isInQuorums(nowMs: number): boolean {
     const { metadata, membershipGroup } = this.#foundation;
-    return isCaughtUp(metadata.member) && (membershipGroup === null || isCaughtUp(membershipGroup.member));
+    // A follower whose sync hangs stops fetching, so it never learns that it has fallen behind.
+    const isCurrent = (member: QuorumMember): boolean =>
+      isCaughtUp(member) && nowMs - member.currentMs <= OUT_OF_TOUCH_MS;
+    return isCurrent(metadata.member) && (membershipGroup === null || isCurrent(membershipGroup.member));
   }
 
   /**

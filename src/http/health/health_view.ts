@@ -3,6 +3,7 @@ import {
   END_NODE,
   HEALTH,
   no,
+  OUT_OF_TOUCH_MS,
   yes,
   type HealthReport,
   type Verdict,
@@ -135,8 +136,6 @@ const describeStuck = (thread: string, stuckMs: number): string =>
   `${thread} has taken no turn for ${Math.floor(stuckMs / 1000)} s`;
 
 const LOOK_MS = 500;
-/** Outlasts an ordinary election. */
-const OUT_OF_TOUCH_MS = 4000;
 /** A thread that is stuck for this long fails the probes. */
 const DEAD_MS = 10_000;
 /** The time that control gets to end the node itself, with an exit code. */

@@ -11,10 +11,10 @@ const idsTo = (count: number): number[] => Array.from({ length: count }, (_, ind
 function ailmentOf(
   nodeId: number,
   votersTarget: number,
-  { voters = 3, members = 4, former = 0, seeds = 3 } = {},
+  { voters = 3, members = 4, former = 0, seeds = 3, nowMs = 0 } = {},
 ): string {
   const files = { kraftVersion: 1, voters: idsTo(voters).map((id) => ({ id })) };
-  const member = { isLed: true, consensus: { isCaughtUp: true }, leadership: { leaderId: 1 }, files };
+  const member = { isLed: true, currentMs: 0, consensus: { isCaughtUp: true }, leadership: { leaderId: 1 }, files };
   const nodes = new Map(
     idsTo(members).map((id) => [id, { nodeId: id, isController: true, state: MemberState.ACTIVE }]),
   );
@@ -32,7 +32,7 @@ function ailmentOf(
     } as unknown as NodeConfig,
     foundation as unknown as Foundation,
     { phase: () => 'ready', isDecommissioning: () => false },
-  ).ailment();
+  ).ailment(nowMs);
 }
 
 test('a restart waits for a vote only if the leader means to give it', () => {
@@ -51,4 +51,9 @@ test('a restart waits for the seeds with which the quorum can spare a voter', ()
   equal(ailmentOf(1, 1, { voters: 1, members: 2 }), '');
   equal(ailmentOf(1, 3, { voters: 3, members: 1 }), '');
   equal(ailmentOf(1, 5, { voters: 3, members: 3, seeds: 5 }), '');
+});
+
+test('a restart waits for a node that seems caught up, but has stopped fetching', () => {
+  equal(ailmentOf(2, 3, { nowMs: 4000 }), '');
+  match(ailmentOf(2, 3, { nowMs: 4001 }), /has not caught up/);
 });
