@@ -33,10 +33,8 @@ export class Follower extends Role {
   /** The fetch timeout with some jitter, so that the voters do not lose patience together and split their votes. */
   readonly #patienceMs: number;
   #wasBusy = false;
-  /** The leader's high watermark. -1 unless the newest one that it has reported came in a response that continues this log. */
+  /** The leader's high watermark. It is -1 at first, and after a sample or a snapshot has shown that it is outdated. */
   #leaderHighWatermark = -1;
-  /** When the last request to the leader was sent. */
-  #sentMs = -Infinity;
   /** When the fetch was sent that `#leaderHighWatermark` answers. The response may have waited long to be read. */
   #askedMs = -Infinity;
   /** The snapshot that this replica fetches instead of the log, and the position of the next part. */
@@ -158,7 +156,6 @@ export class Follower extends Role {
 
   #fetch(): void {
     const { replica } = this;
-    this.#sentMs = replica.nowMs;
     if (this.#needsSample) return replica.fetchSample(this.#leaderId);
     if (this.#download === null) {
       const { fetchTimeoutMs, requestTimeoutMs } = replica.config;
@@ -209,7 +206,7 @@ export class Follower extends Role {
     }
     replica.rejection = null;
     this.#leaderHighWatermark = Math.max(this.#leaderHighWatermark, highWatermark);
-    this.#askedMs = this.#sentMs;
+    this.#askedMs = replica.requests.sentMs(this.#leaderId);
     if (records.length > 0) replica.changeLog({ kind: 'append-fetched', records });
   }
 

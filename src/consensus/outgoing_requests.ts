@@ -81,6 +81,11 @@ export class OutgoingRequests {
     return (this.#peers.get(id)?.misses ?? 0) > 0;
   }
 
+  /** When the last request to a node was sent. */
+  sentMs(id: number): number {
+    return this.#peer(id).sentMs;
+  }
+
   /** Whether a fetch waits for its response. */
   get hasFetch(): boolean {
     for (const { request } of this.#peers.values()) if (request?.kind === 'fetch') return true;

@@ -262,8 +262,7 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
     if (!member.hasNewStart) this.#snapshots!.tick(nowMs);
     const { publishedOffset } = this.#options;
     if (!member.hasNewStart) publishedOffset.offer(this.log.start);
-    const leaseEndMs = this.#lease.renew(member.currentMs);
-    publishedOffset.leaseEndMs = member.isSoleVoter ? Infinity : leaseEndMs;
+    publishedOffset.leaseEndMs = this.#lease.renew(member);
     publishedOffset.isWithdrawn = this.#withdrawal.tick(nowMs, member);
     this.#meter.stepped(member, this.isActiveController, this.#options.ports.clock.monotonicMs());
     // `HistoryReports` has the better reason.

@@ -1,3 +1,5 @@
+import type { QuorumMember } from './quorum/quorum_member.ts';
+
 /**
  * Decides until when the metadata of this node counts as fresh. Retention and compaction need that: a node that is cut off
  * or frozen would remove records by configs that an operator has changed meanwhile, and later the other replicas would follow.
@@ -13,14 +15,17 @@ export class MetadataLease {
     this.#doubtMs = 2 * fetchTimeoutMs;
   }
 
-  /** Takes `QuorumMember.currentMs` at least once a second. Returns the monotonic time at which the lease ends. */
-  renew(currentMs: number): number {
-    if (currentMs === -Infinity) return this.#endMs;
+  /** Call it at least once a second. Returns the monotonic time at which the lease ends. */
+  renew({ currentMs, isSoleVoter }: Pick<QuorumMember, 'currentMs' | 'isSoleVoter'>): number {
+    if (currentMs !== -Infinity) this.#extend(currentMs);
+    return isSoleVoter ? Infinity : this.#endMs;
+  }
+
+  #extend(currentMs: number): void {
     // After a freeze, a deposed leader reads old fetches and seems to have a majority, also to a follower that froze with it.
     if (currentMs - this.#currentMs > LEASE_MS) this.#renewableFromMs = currentMs + this.#doubtMs;
     this.#currentMs = currentMs;
     if (currentMs >= this.#renewableFromMs) this.#endMs = currentMs + LEASE_MS;
-    return this.#endMs;
   }
 }
 

@@ -217,7 +217,7 @@ export class QuorumDriver {
     this.#changes.clear();
   }
 
-  /** Whether consensus waits for a call of the disk to return. A disk that refuses a vote does respond. */
+  /** Whether a write or a sync is in progress. A write that has failed and awaits its retry does not count. */
   get waitsForDisk(): boolean {
     if (this.#isHeld || this.#saveFailure !== null) return false;
     return this.#isBusy || !this.#options.consensus.isSynced;
