@@ -1,4 +1,5 @@
 /** All brokers must read a config in the metadata alike. If one of them keeps fewer records, the other replicas follow it. */
+import { withAsciiDigits } from '../base/ascii_digits.ts';
 import { parseAddressCaps } from './address_caps.ts';
 import { THROTTLED_REPLICAS, type ConfigKey } from './config_key.ts';
 import type { AddressCap } from './node_config.ts';
@@ -53,15 +54,4 @@ export function parseStoredCaps(
   if (invalid === undefined) return caps;
   ignored.push(`max.connections.per.ip.overrides in the metadata ${invalid.requirement}; such elements are ignored`);
   return caps.length === 0 ? written : [...written.filter(({ connectionsMax }) => connectionsMax === 0), ...caps];
-}
-
-export function withAsciiDigits(text: string): string {
-  return text.replaceAll(/\p{Nd}/gu, asciiDigit);
-}
-
-/** Converts a digit by its place: Unicode has the ten digits of each script in a row. */
-function asciiDigit(digit: string): string {
-  let before = 0;
-  while (/\p{Nd}/u.test(String.fromCodePoint(digit.codePointAt(0)! - before - 1))) before++;
-  return String(before % 10);
 }

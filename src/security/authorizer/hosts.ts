@@ -1,5 +1,5 @@
 import { hostKind, isWellFormedHost, octetsOf } from '../../config/address.ts';
-import { withAsciiDigits } from '../../config/stored_value.ts';
+import { withAsciiDigits } from '../../base/ascii_digits.ts';
 import { WILDCARD } from '../../metadata/acl_index.ts';
 
 /** The addresses whose first `bits` are those of `octets`. A single address is a network in which all bits count. */
