@@ -202,7 +202,7 @@ export class LogCleaner {
     const { threads, keyBytes, keyLoadFactor, bufferBytes, bytesPerSecondMax } = this.#config;
     return {
       keyBytesMax: keyBytes / threads,
-      keyLoadFactor: Math.min(1, Math.max(0, keyLoadFactor)),
+      keyLoadFactor,
       bufferBytes: Math.floor(bufferBytes / threads),
       // As in Apache Kafka, a negative rate is no limit.
       bytesPerSecondMax: bytesPerSecondMax < 0 ? Infinity : Math.max(1, bytesPerSecondMax / threads),

@@ -29,10 +29,13 @@ export class KeyOffsets {
   readonly #hash: KeyHash;
 
   constructor({ bytesMax, loadFactor, startOffset, endOffset, secret }: KeyOffsetsOptions) {
-    const needed = Math.ceil((endOffset - startOffset) / loadFactor) + 2;
-    this.#slots = Math.min(Math.floor(Math.min(bytesMax, BYTES_LIMIT) / ENTRY_BYTES), needed);
+    // Apache Kafka stores any number in both configs, also 0 and less.
+    const load = loadFactor > 0 ? Math.min(1, loadFactor) : USUAL_LOAD_FACTOR;
+    const bytes = bytesMax >= 2 * ENTRY_BYTES ? Math.min(bytesMax, BYTES_LIMIT) : FALLBACK_BYTES;
+    const needed = Math.ceil((endOffset - startOffset) / load) + 2;
+    this.#slots = Math.min(Math.floor(bytes / ENTRY_BYTES), needed);
     assert(this.#slots >= 2, 'the map of keys has space for a key and an empty slot');
-    this.#sizeMax = Math.max(1, Math.min(this.#slots - 1, Math.floor(this.#slots * loadFactor)));
+    this.#sizeMax = Math.max(1, Math.min(this.#slots - 1, Math.floor(this.#slots * load)));
     this.#startOffset = startOffset;
     this.#entries = new Int32Array(this.#slots * ENTRY_WORDS);
     this.#hash = new KeyHash(secret);
@@ -99,3 +102,5 @@ const OFFSET = 4;
 const STORED_MAX = 0xffff_ffff;
 /** Apache Kafka gives a cleaner no more memory than this either. */
 const BYTES_LIMIT = 0x7fff_ffff;
+const USUAL_LOAD_FACTOR = 0.9;
+const FALLBACK_BYTES = 1024 * 1024;

@@ -87,3 +87,12 @@ test('the map takes no more memory than the offsets need', () => {
   assert.ok(process.memoryUsage().arrayBuffers - before < 100_000);
   assert.equal(map.size, 0);
 });
+
+test('a buffer or a load factor that leaves space for no key gives way to a usable one', () => {
+  for (const odd of [{ bytesMax: 13 }, { bytesMax: -1 }, { loadFactor: 0 }, { loadFactor: -1 }]) {
+    for (const endOffset of [0, 100]) {
+      const keys = new KeyOffsets({ bytesMax: 10_000, loadFactor: 0.9, startOffset: 0, endOffset, secret, ...odd });
+      for (let offset = 0; offset < endOffset; offset++) assert.ok(keys.put(Uint8Array.of(offset), 0, 1, offset));
+    }
+  }
+});
