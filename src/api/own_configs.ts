@@ -7,7 +7,9 @@ import {
   type ResourceOutcome,
 } from '../controller/config_manager.ts';
 import { ConfigValidation } from '../controller/config_validation.ts';
-import { configResourceType } from '../metadata/configs_image.ts';
+import { kafkaBrokerProblem, kafkaBrokers } from '../controller/kafka_brokers.ts';
+import { kafkaTiering } from '../controller/tiered_topics.ts';
+import { CLUSTER_DEFAULT, configResourceType } from '../metadata/configs_image.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import { Rights } from '../security/authorizer/rights.ts';
 import type { CheckedHere } from './forwarded_call.ts';
@@ -33,27 +35,34 @@ interface ConfigsResponse {
  * knows. So clients send them to the broker that they concern (KIP-226), and it rejects those of other brokers. The
  * active controller checks the rest.
  *
+ * Also checks changes that reach brokers of Apache Kafka. The controller cannot, because it does not know whether such a
+ * broker has received the request and checked it already.
+ *
  * The outcome says something of the start file, so the client needs its permission on this broker too.
  */
 export function checkOwnConfigs<R extends Resource>(
   body: ConfigsRequest<R>,
-  { origin, session }: Request,
+  { origin, session, envelopeId }: Request,
   host: ApiHost,
   plan: (configs: ConfigManager, resources: readonly R[]) => PlannedConfigs,
 ): CheckedHere<ConfigsRequest<R>, ConfigsResponse> | null {
-  if (host.node.isControllerListener(origin.listener)) return null;
+  const isAtController = host.node.isControllerListener(origin.listener);
+  const ofKafka = kafkaBrokers(host.image).flatMap(({ id }) => [CLUSTER_DEFAULT, String(id)]);
+  if (isAtController && (envelopeId !== null || ofKafka.length === 0)) return null;
   const rights = new Rights(host.authorizer, session);
   const refused = new Map<R, ResourceOutcome>();
-  const own: R[] = [];
+  const checked: R[] = [];
   for (const resource of body.resources) {
     const { resourceType, resourceName } = resource;
-    if (resourceType !== configResourceType.broker || !/^\d{1,10}$/.test(resourceName)) continue;
-    if (Number(resourceName) === host.node.nodeId) own.push(resource);
+    if (resourceType !== configResourceType.broker) continue;
+    if (isAtController || !/^\d{1,10}$/.test(resourceName)) {
+      if (ofKafka.includes(resourceName)) checked.push(resource);
+    } else if (Number(resourceName) === host.node.nodeId) checked.push(resource);
     else refused.set(resource, ofOtherBroker(resource, host.node.nodeId, rights));
   }
   // One plan for all rejects repetitions, each of which would resolve the whole configuration and read its stores.
-  for (const [at, outcome] of plan(configsOf(host, rights), own).outcomes.entries()) {
-    if (outcome.errorCode !== ErrorCode.NONE) refused.set(own[at]!, outcome);
+  for (const [at, outcome] of plan(configsOf(host, rights), checked).outcomes.entries()) {
+    if (outcome.errorCode !== ErrorCode.NONE) refused.set(checked[at]!, outcome);
   }
   if (refused.size === 0) return null;
   return {
@@ -73,7 +82,7 @@ function ofOtherBroker({ resourceType, resourceName }: Resource, nodeId: number,
   return { resourceType, resourceName, errorCode, errorMessage: message };
 }
 
-/** Returns a manager that knows the start file of this node. It is used only for the configs of this broker. */
+/** Returns a manager that knows the start file of this node. It is used only for the configs of brokers. */
 function configsOf({ image, node }: ApiHost, rights: Rights): ConfigManager {
   const { nodeId, written } = node;
   return new ConfigManager({
@@ -88,6 +97,8 @@ function configsOf({ image, node }: ApiHost, rights: Rights): ConfigManager {
       nodeValue: (name) => presentValue(name, written, image.configs.ofBroker(nodeId)),
       written,
       tlsProblem: node.tlsProblem,
+      kafkaTiering: kafkaTiering(image, written),
+      kafkaProblem: (name, entries) => kafkaBrokerProblem(image, written, name, entries),
       dynamic: (id) => image.configs.ofBroker(id),
     }),
     hasTopic: () => false,

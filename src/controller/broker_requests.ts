@@ -24,6 +24,7 @@ import { ImageView } from './cluster_view.ts';
 import { NOT_ACTIVE, type DecidedState, type DecisionRejection } from './decider.ts';
 import { SignsOfLife } from './signs_of_life.ts';
 import { decideInParts } from './decision_parts.ts';
+import { configsInDoubt } from './kafka_brokers.ts';
 import { PartitionRequests, type PartitionRequestsOptions } from './partition_requests.ts';
 import { Registration } from './registration.ts';
 import { hasSpaceForRegistration, NO_SPACE_FOR_REGISTRATION } from './registration_budget.ts';
@@ -34,6 +35,8 @@ export interface BrokerRequestsOptions extends PartitionRequestsOptions {
   readonly kraftVersion: () => number;
   /** Called for each broker that is fenced because it has ended or its heartbeats are missing. */
   readonly silent: (brokerId: number) => void;
+  /** Called when a broker of Apache Kafka joins that may refuse these stored configs. */
+  readonly doubted?: (brokerId: number, names: readonly string[]) => void;
 }
 
 type Answer<T> = (response: T) => void;
@@ -183,6 +186,8 @@ export class BrokerRequests {
         const rules = { clusterId, kraftVersion: kraftVersion(), isAlive: this.#isAliveAt(nowMs) };
         const rejection = rejectRegistration(request, image, rules);
         if (rejection !== null) return rejection;
+        const inDoubt = configsInDoubt(image, request);
+        if (inDoubt.length > 0) this.#options.doubted?.(brokerId, inDoubt);
         const present = image.cluster.brokers.get(brokerId);
         const isSameProcess = present?.incarnationId === incarnationId;
         brokerEpoch = isSameProcess ? present.epoch : nextOffset;

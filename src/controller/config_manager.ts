@@ -16,7 +16,6 @@ import { ChangeRejection, changedValue, configOperation, findConfig, type Config
 import type { EligibleReplicas } from './eligible_replicas.ts';
 import { hasSpaceForConfigs, NO_SPACE_FOR_CONFIGS } from './config_budget.ts';
 import type { ConfigRejection, ConfigValidation } from './config_validation.ts';
-import { isTiered, TIERING_REFUSED } from './tiered_topics.ts';
 
 /** The configs of one resource that a client wants changed. */
 export interface ResourceChange {
@@ -57,8 +56,6 @@ export interface ConfigManagerOptions {
   readonly tracksEligibleReplicas: () => boolean;
   readonly eligibleReplicas: Pick<EligibleReplicas, 'clear'>;
   readonly rights: Rights;
-  /** Whether no further topic may get `remote.storage.enable=true`. */
-  readonly refusesTiering?: boolean;
 }
 
 /**
@@ -150,7 +147,8 @@ export class ConfigManager {
       else after.set(name, value);
     }
     const rejected =
-      validation.rejectionOfConfigs(resourceType, resourceName, after) ?? this.#rejectionOfMinimum(resource, changes);
+      validation.rejectionOfConfigs(resourceType, resourceName, after, present) ??
+      this.#rejectionOfMinimum(resource, changes);
     if (rejected !== null) return rejected;
     if (resourceType === configResourceType.topic && !hasTopic(resourceName)) {
       return {
@@ -158,8 +156,6 @@ export class ConfigManager {
         message: `The topic '${resourceName}' does not exist.`,
       };
     }
-    const becomesTiered = resourceType === configResourceType.topic && isTiered(after) && !isTiered(present);
-    if (becomesTiered && this.#options.refusesTiering === true) return new ChangeRejection(TIERING_REFUSED);
     const grows = [...changes].some(([name, value]) => (value?.length ?? -1) > (present.get(name)?.length ?? -1));
     if (grows && !hasSpaceForConfigs(configs, resourceType, resourceName)) return NO_SPACE_FOR_CONFIGS;
     const records = recordsOf(resource, present, changes);

@@ -9,6 +9,8 @@ import { deriveTopicConfig, InvalidTopicConfig } from '../config/topic_config.ts
 import { InvalidValue, parseConfigValue, quoted, type ConfigValue } from '../config/value.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import { topicNameProblem } from '../metadata/topic_names.ts';
+import { topicDefaultProblem } from './kafka_brokers.ts';
+import { tieringProblem, type KafkaTiering } from './tiered_topics.ts';
 
 /** Why the configs of a resource are rejected. */
 export interface ConfigRejection {
@@ -29,6 +31,9 @@ export interface ConfigValidationOptions {
   readonly dynamic: (brokerId: number) => DynamicConfigs;
   /** Says why this node cannot use changed TLS configs, or returns null. */
   readonly tlsProblem: (before: DynamicConfigs, after: DynamicConfigs) => string | null;
+  readonly kafkaTiering?: KafkaTiering;
+  /** Says why a broker of Apache Kafka may refuse broker configs. Only the node that a client has asked checks this. */
+  readonly kafkaProblem?: (resourceName: string, entries: ReadonlyMap<string, string>) => string | null;
 }
 
 /** Validates the complete configs of a resource. The checks and their order are Kafka's. */
@@ -75,11 +80,22 @@ export class ConfigValidation {
     return invalidRequest(`Unexpected broker id ${name}: no such broker is registered`);
   }
 
-  rejectionOfConfigs(resourceType: number, name: string, entries: ReadonlyMap<string, string>): ConfigRejection | null {
+  rejectionOfConfigs(
+    resourceType: number,
+    name: string,
+    entries: ReadonlyMap<string, string>,
+    present: ReadonlyMap<string, string>,
+  ): ConfigRejection | null {
+    const { kafkaTiering = 'no Kafka', kafkaProblem } = this.#options;
+    const hasKafka = kafkaTiering !== 'no Kafka';
     switch (resourceType) {
       case configResourceType.topic: {
         const config = deriveTopicConfig(this.#options.topicDefaults(), entries, this.#search);
-        return config instanceof InvalidTopicConfig ? invalidConfig(config.message) : null;
+        const problem =
+          config instanceof InvalidTopicConfig
+            ? config.message
+            : tieringProblem(kafkaTiering, present, entries, config);
+        return problem === null ? null : invalidConfig(problem);
       }
       case configResourceType.broker: {
         const { nodeId, nodeValue, written, dynamic } = this.#options;
@@ -90,12 +106,14 @@ export class ConfigValidation {
         const after = isOfOneBroker ? { ...before, node: entries } : { ...before, cluster: entries };
         const problem =
           dynamicConfigsProblem(entries, isOfOneBroker, isOther ? null : nodeValue) ??
+          (hasKafka ? changedDefaultsProblem(entries, present) : null) ??
+          kafkaProblem?.(name, entries) ??
           (isOther ? null : (combinationProblem(written, before, after) ?? this.#options.tlsProblem(before, after)));
         // Kafka tells a broker's rejections as bad requests (KAFKA-13609).
         return problem === null ? null : invalidRequest(problem);
       }
       case configResourceType.clientMetrics:
-        return rejectionOfClientMetrics(entries);
+        return rejectionOfClientMetrics(entries) ?? (hasKafka ? rejectionOfMatchByKafka(entries) : null);
       default:
         return this.#rejectionOfGroup(entries);
     }
@@ -156,6 +174,17 @@ export class ConfigValidation {
   }
 }
 
+function changedDefaultsProblem(
+  entries: ReadonlyMap<string, string>,
+  present: ReadonlyMap<string, string>,
+): string | null {
+  for (const [name, text] of entries) {
+    const problem = present.get(name) === text ? null : topicDefaultProblem(name, text);
+    if (problem !== null) return problem;
+  }
+  return null;
+}
+
 /** Topics whose names begin with two underscores belong to the brokers. */
 function rejectionOfDeadLetters(values: ReadonlyMap<string, ConfigValue>): ConfigRejection | null {
   const topic = (values.get(DEAD_LETTER_TOPIC) ?? '') as string;
@@ -193,6 +222,14 @@ function rejectionOfClientMetrics(entries: ReadonlyMap<string, string>): ConfigR
     }
   }
   return null;
+}
+
+function rejectionOfMatchByKafka(entries: ReadonlyMap<string, string>): ConfigRejection | null {
+  const match = entries.get('match')?.trim() ?? '';
+  if (match === '' || match.split(',').every((pattern) => /^[^=]+=[^=]+$/.test(pattern.trim()))) return null;
+  return invalidConfig(
+    'Beside brokers of Apache Kafka, each element of match needs exactly one =, and a pattern after it',
+  );
 }
 
 /** Whether the text has the form `attribute=regular expression`. */

@@ -15,6 +15,7 @@ import {
   USER,
   type QuotaName,
 } from '../security/quotas/quota_rules.ts';
+import { resolvesEverywhere } from './kafka_brokers.ts';
 
 type Alteration = AlterClientQuotasRequest['entries'][number];
 
@@ -33,7 +34,7 @@ interface PlannedQuotas {
  * Plans changes of client quotas (KIP-546), with one outcome for each different entity. An entity is changed as a whole
  * or not at all. Returns records and changes nothing.
  */
-export function planQuotas(quotas: QuotasImage, alterations: readonly Alteration[]): PlannedQuotas {
+export function planQuotas(quotas: QuotasImage, alterations: readonly Alteration[], hasKafka = false): PlannedQuotas {
   const asked = new Map<string, Alteration & { readonly isRepeated: boolean }>();
   for (const { entity: parts, ops } of alterations) {
     const entity = parts.toSorted((a, b) => TYPE_ORDER.indexOf(a.entityType) - TYPE_ORDER.indexOf(b.entityType));
@@ -45,7 +46,9 @@ export function planQuotas(quotas: QuotasImage, alterations: readonly Alteration
   let freeBytes = BYTES_MAX - quotas.bytes;
   for (const alteration of asked.values()) {
     const { entity, ops, isRepeated } = alteration;
-    const problem = isRepeated ? REPEATED_ENTITY : (entityProblem(entity) ?? changesProblem(alteration));
+    const problem = isRepeated
+      ? REPEATED_ENTITY
+      : (entityProblem(entity) ?? changesProblem(alteration) ?? (hasKafka ? kafkaProblem(alteration) : null));
     const isNew = problem === null && quotas.of(entity) === undefined && ops.some(({ remove }) => !remove);
     if (isNew && (freeBytes -= entityBytes(entity)) < 0) {
       outcomes.push({ entity, errorCode: ErrorCode.POLICY_VIOLATION, errorMessage: NO_SPACE });
@@ -99,6 +102,14 @@ function changesProblem({ entity, ops }: Alteration): string | null {
     if (range.isWhole && !Number.isInteger(value)) return `${key} = ${value} must be a whole number.`;
   }
   return null;
+}
+
+/** A broker of Apache Kafka that cannot resolve a host skips the quotas after it, at each start too. */
+function kafkaProblem({ entity, ops }: Alteration): string | null {
+  const { entityType, entityName } = entity[0]!;
+  if (entityType !== IP || entityName === null || ops.every(({ remove }) => remove)) return null;
+  if (resolvesEverywhere(entityName)) return null;
+  return 'The cluster has brokers of Apache Kafka, which may not know this host. Use an IP address without a zone.';
 }
 
 interface QuotaRange {

@@ -22,7 +22,7 @@ import { MUTATIONS_EXCEEDED, UNLIMITED_MUTATIONS, type MutationQuota } from '../
 import type { DecisionRejection } from './decider.ts';
 import { newPartition, type PartitionPlace } from './new_partition.ts';
 import type { ReplicaPlacer } from './replica_placer.ts';
-import { isTiered, TIERING_REFUSED } from './tiered_topics.ts';
+import { tieringProblem, type KafkaTiering } from './tiered_topics.ts';
 import { hasSpaceForConfigs, NO_SPACE_FOR_CONFIGS } from './config_budget.ts';
 import { topicNameProblem } from '../metadata/topic_names.ts';
 
@@ -79,8 +79,7 @@ export interface TopicCreatorOptions {
   readonly defaults: () => TopicDefaults;
   readonly entropy: Entropy;
   readonly rights: Rights;
-  /** Whether no further topic may get `remote.storage.enable=true`. */
-  readonly refusesTiering?: boolean;
+  readonly kafkaTiering?: KafkaTiering;
   /** Unlimited if left out. */
   readonly mutations?: MutationQuota;
   /** Level of `metadata.version`. */
@@ -150,9 +149,9 @@ export class TopicCreator {
       if (value === null) return `Null value not supported for topic configs: ${name}`;
       overrides.set(name, value);
     }
-    if (this.#options.refusesTiering === true && isTiered(overrides)) return TIERING_REFUSED;
     const config = deriveTopicConfig(this.#options.defaults().config, overrides, this.#search);
-    return config instanceof InvalidTopicConfig ? config.message : null;
+    if (config instanceof InvalidTopicConfig) return config.message;
+    return tieringProblem(this.#options.kafkaTiering ?? 'no Kafka', new Map(), overrides, config);
   }
 
   /** Places the requested number of partitions. */

@@ -44,8 +44,8 @@ class Cluster {
         nodeValue,
         written: [],
         dynamic: (id) => this.configs.ofBroker(id),
+        kafkaTiering: 'off',
       }),
-      refusesTiering: true,
       hasTopic: (name) => name === 'orders',
       tracksEligibleReplicas: () => tracksEligibleReplicas,
       eligibleReplicas: new EligibleReplicas(new ImageView(image, columns, resolveNode(''))),
@@ -402,4 +402,11 @@ test('no config is stored that a broker of Apache Kafka would refuse', () => {
   assert.equal(cluster.replace(topic, 'orders', tiered)[0], ErrorCode.INVALID_CONFIG);
   cluster.configs.set(topic, 'orders', 'remote.storage.enable', 'true');
   assert.equal(cluster.replace(topic, 'orders', tiered)[0], ErrorCode.NONE);
+});
+
+test('beside Apache Kafka, defaults of topics and patterns of clients must be ones that it applies', () => {
+  const cluster = new Cluster();
+  assert.match(cluster.change(broker, '', set('log.flush.interval.ms', '-1'))[1], /Apache Kafka.*at least 0/);
+  assert.equal(cluster.change(broker, '', set('log.retention.ms', '-2'))[0], ErrorCode.NONE);
+  assert.match(cluster.change(clientMetrics, 'a', set('match', 'client_id=a=b'))[1], /exactly one =/);
 });

@@ -79,3 +79,13 @@ test('a new entity needs space, but an existing one can always be changed or rem
   quotas.apply({ entity: partsOf(user(1)), key, value: 0, remove: true });
   deepEqual(codes(), [NONE, POLICY_VIOLATION, NONE, NONE]);
 });
+
+test('beside Apache Kafka, a host that it may not resolve gets no quota, but can lose one', () => {
+  const passes = (ip: string, rate: number | null, hasKafka: boolean): boolean =>
+    planQuotas(new QuotasImage(), [change({ ip }, ['connection_creation_rate', rate])], hasKafka).outcomes[0]!
+      .errorCode === ErrorCode.NONE;
+  for (const ip of ['fe80::1%nix', 'host.invalid']) {
+    deepEqual([passes(ip, 5, true), passes(ip, null, true), passes(ip, 5, false)], [false, true, true]);
+  }
+  equal(passes('[::2]', 5, true), true);
+});

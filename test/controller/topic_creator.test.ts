@@ -37,7 +37,7 @@ interface Controller {
 function controller(partitionsLeft = 1000, rights = ALL_RIGHTS, image = imageWithColumns().image): Controller {
   const creator = new TopicCreator({
     rights,
-    refusesTiering: true,
+    kafkaTiering: 'off',
     image,
     placer: placerOf({ partitionsLeft }),
     defaults: () => resolveNode('').topics,

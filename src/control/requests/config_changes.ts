@@ -11,7 +11,7 @@ import { ConfigValidation } from '../../controller/config_validation.ts';
 import { beginTracking, ELIGIBLE_LEADER_REPLICAS, EligibleReplicas } from '../../controller/eligible_replicas.ts';
 import { FeatureManager, FeatureRejection, type FeatureChanges } from '../../controller/feature_manager.ts';
 import { planProducerIds } from '../../controller/producer_ids.ts';
-import { refusesTiering } from '../../controller/tiered_topics.ts';
+import { kafkaTiering } from '../../controller/tiered_topics.ts';
 import type { SupportedFeature } from '../../metadata/cluster_image.ts';
 import { KRAFT_VERSION } from '../../metadata/features.ts';
 import type { MetadataImage } from '../../metadata/metadata_image.ts';
@@ -151,8 +151,8 @@ export class ConfigChanges {
         written,
         tlsProblem: (before, after) => dynamicTlsProblem(this.#config, before, after, this.#ports.network),
         dynamic: (id) => image.configs.ofBroker(id),
+        kafkaTiering: kafkaTiering(image, written),
       }),
-      refusesTiering: refusesTiering(image.cluster.brokers.values(), written),
       hasTopic: (name) => image.topicByName(name) !== undefined,
       tracksEligibleReplicas: () => image.features.level(ELIGIBLE_LEADER_REPLICAS) >= 1,
       eligibleReplicas: new EligibleReplicas(new ImageView(image, columns, this.#config)),

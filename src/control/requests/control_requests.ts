@@ -44,6 +44,11 @@ export function buildRequests(options: RequestsOptions): ControlRequests {
     isGone: (nodeId): boolean => members.isGone(nodeId),
     bestReplicaOf: options.bestReplicaOf,
     silent: (broker) => log.warn('a broker does not answer any more, and is fenced', { broker }),
+    doubted: (broker, names) =>
+      log.warn(
+        'a broker of Apache Kafka joins; if its log says that it refuses one of these configs, remove that, or it ignores the retention too',
+        { broker, names: names.join(', ') },
+      ),
     replicated: (topic, replicas) => log.info('an internal topic gets more replicas', { topic, replicas }),
     minimumChanged: (minimum) =>
       log.info(

@@ -1,5 +1,6 @@
 import type { NodeConfig } from '../../config/node_config.ts';
 import type { DecidedState } from '../../controller/decider.ts';
+import { kafkaBrokers } from '../../controller/kafka_brokers.ts';
 import { planQuotas } from '../../controller/quota_changes.ts';
 import type { Clock } from '../../port/clock.ts';
 import type {
@@ -32,7 +33,7 @@ export class QuotaRequests {
   ): void {
     this.#decisions.decide(
       validateOnly,
-      ({ image }) => planQuotas(image.quotas, entries),
+      ({ image }) => planQuotas(image.quotas, entries, kafkaBrokers(image).length > 0),
       ({ outcomes }) => answer({ entries: outcomes }),
       (rejection) => answer({ entries: entries.map(({ entity }) => ({ entity, ...rejection })) }),
     );

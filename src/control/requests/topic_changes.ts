@@ -6,7 +6,7 @@ import { PartitionCreator, type PartitionCreatorOptions } from '../../controller
 import { ReplicaPlacer } from '../../controller/replica_placer.ts';
 import { TopicCreator, TopicRejection, type PlannedTopic } from '../../controller/topic_creator.ts';
 import { namedTopics, TopicDeleter, type NamedTopic } from '../../controller/topic_deleter.ts';
-import { refusesTiering } from '../../controller/tiered_topics.ts';
+import { kafkaTiering } from '../../controller/tiered_topics.ts';
 import type { MetadataRecord } from '../../metadata/records.ts';
 import { isCoordinatorTopic, OFFSETS_TOPIC } from '../../metadata/topic_image.ts';
 import type { Entropy } from '../../port/entropy.ts';
@@ -89,7 +89,7 @@ export class TopicChanges {
           mutations,
           defaults: () => defaults,
           entropy: this.#entropy,
-          refusesTiering: refusesTiering(state.image.cluster.brokers.values(), this.#config.written),
+          kafkaTiering: kafkaTiering(state.image, this.#config.written),
         });
         const outcomes = creator.plan(topics.map((topic) => this.#withoutGoneReplicas(topic, options)));
         const planned = outcomes.filter((outcome): outcome is PlannedTopic => !(outcome instanceof TopicRejection));

@@ -1,0 +1,151 @@
+/**
+ * A broker of Apache Kafka applies its dynamic configs as a whole. If it refuses one, it ignores all later changes, also a
+ * raised retention, and the other replicas follow its deletions. Kafka prevents that on the broker that receives a request,
+ * and its controller checks nothing. So a node of Millrace that receives one lets pass only what it can check as Kafka does.
+ */
+import { hostKind } from '../config/address.ts';
+import { parseAddressCaps } from '../config/address_caps.ts';
+import type { DynamicConfigs } from '../config/dynamic_configs.ts';
+import { combinationProblem } from '../config/dynamic_validation.ts';
+import { TOPIC_CONFIGS } from '../config/keys.ts';
+import { findBrokerKey, readListenerKey } from '../config/listener_keys.ts';
+import type { WrittenConfig } from '../config/node_config.ts';
+import { textToStore } from '../config/stored_value.ts';
+import { InvalidValue, parseConfigValue, quoted } from '../config/value.ts';
+import { mayDestroyRecords, type BrokerImage } from '../metadata/cluster_image.ts';
+import { CLUSTER_DEFAULT } from '../metadata/configs_image.ts';
+import type { MetadataImage } from '../metadata/metadata_image.ts';
+import type { BrokerRegistrationRequest } from '../protocol/schema/62_broker_registration.ts';
+
+/** Returns the registered brokers of Apache Kafka. A fenced one counts, because it reads the configs when it returns. */
+export function kafkaBrokers({ cluster }: Pick<MetadataImage, 'cluster'>): BrokerImage[] {
+  return [...cluster.brokers.values()].filter(isKafka);
+}
+
+/**
+ * Whether a broker is one of Apache Kafka. Older builds of Millrace have the same kind of incarnation id. But they list
+ * their features in a fixed order, and Kafka in that of a hash table.
+ */
+function isKafka(broker: Pick<BrokerImage, 'incarnationId' | 'features'>): boolean {
+  return mayDestroyRecords(broker) && broker.features.map(({ name }) => name).join() !== FEATURES_OF_OLDER_BUILDS;
+}
+
+/**
+ * Returns why a broker of Kafka must receive this change of broker configs itself, or null.
+ *
+ * @param written the start file of this node, which stands in for the unknown ones of Kafka's brokers
+ * @param entries all configs of the resource after the change
+ */
+export function kafkaBrokerProblem(
+  image: Pick<MetadataImage, 'cluster' | 'configs'>,
+  written: readonly WrittenConfig[],
+  resourceName: string,
+  entries: ReadonlyMap<string, string>,
+): string | null {
+  const layer = resourceName === CLUSTER_DEFAULT ? 'cluster' : 'node';
+  for (const { id, isFenced } of kafkaBrokers(image)) {
+    if (layer === 'node' && resourceName !== String(id)) continue;
+    const before = image.configs.ofBroker(id);
+    const after = { ...before, [layer]: entries };
+    const changed = [...before[layer].keys(), ...entries.keys()].filter(
+      (name) => before[layer].get(name) !== entries.get(name),
+    );
+    // A broker that is down can check nothing, and the removed config may be what keeps it down.
+    if (isFenced && changed.every((name) => !entries.has(name))) continue;
+    const unchecked = changed.find((name) => {
+      if (hasTieredBound(name, written, after)) return true;
+      if (layer === 'cluster' && !entries.has(name)) return THREAD_POOL.test(name);
+      return !isKnownToPass(name, entries.get(name) ?? before.node.get(name)!);
+    });
+    if (unchecked !== undefined) {
+      const otherwise = layer === 'cluster' ? ', or set the config for each broker by its id' : '';
+      return (
+        `Broker ${id} runs Apache Kafka, which may refuse this change of ${quoted(unchecked)} and then ignore all later ` +
+        `ones. Send the request to that broker, so that it checks the change${otherwise}.`
+      );
+    }
+    const problem = combinationProblem(written, before, after);
+    if (problem !== null) return `Broker ${id} would refuse this change: ${problem}`;
+  }
+  return null;
+}
+
+/**
+ * Returns the names of stored configs that a registering broker of Kafka may refuse. They may date from a time without such
+ * brokers. A restart of Kafka returns none.
+ */
+export function configsInDoubt(
+  { cluster, configs }: Pick<MetadataImage, 'cluster' | 'configs'>,
+  joining: Pick<BrokerRegistrationRequest, 'brokerId' | 'incarnationId' | 'features'>,
+): string[] {
+  const former = cluster.brokers.get(joining.brokerId);
+  if (!isKafka(joining) || (former !== undefined && isKafka(former))) return [];
+  const stored = configs.ofBroker(joining.brokerId);
+  return [...stored.cluster, ...stored.node].filter(([name, text]) => !isKnownToPass(name, text)).map(([name]) => name);
+}
+
+/** Whether Kafka takes a broker config that Millrace finds valid. Of a key without effect, Millrace knows only the type. */
+function isKnownToPass(name: string, text: string): boolean {
+  const key = findBrokerKey(name);
+  if (key === null || key.effect === null || THREAD_POOL.test(name)) return false;
+  const base = readListenerKey(name)?.base ?? key;
+  // A controller of Kafka stores the text as it is.
+  if (base.updateMode !== 'cluster-wide' || textToStore(key, text) !== text) return false;
+  if (topicDefaultProblem(name, text) !== null) return false;
+  switch (base.name) {
+    case 'log.cleanup.policy':
+      // Kafka refuses a repeated element.
+      return !/(compact|delete).*\1/s.test(text);
+    case 'config.providers':
+      return false;
+    case 'max.connections':
+    case 'max.connection.creation.rate':
+      return Number(text) > 0;
+    case 'max.connections.per.ip.overrides': {
+      const caps = parseAddressCaps(text);
+      return !(caps instanceof InvalidValue) && caps.every(({ address }) => resolvesEverywhere(address));
+    }
+    default:
+      return true;
+  }
+}
+
+/**
+ * Returns why a broker config is no valid default of its topic config, or null. Kafka's own check misses this, and its
+ * brokers then apply no further defaults to their logs.
+ */
+export function topicDefaultProblem(name: string, text: string): string | null {
+  const key = TOPIC_CONFIGS.find(({ synonyms }) => synonyms.includes(name));
+  // Kafka reads every negative retention as -1.
+  const value = key === undefined || key.name === 'retention.ms' ? null : parseConfigValue(key, text);
+  return value instanceof InvalidValue ? `Beside brokers of Apache Kafka, ${name} ${value.requirement}` : null;
+}
+
+/** Whether every machine knows the host. Kafka looks up names and the zones of IPv6, and fails on an unknown one. */
+export function resolvesEverywhere(host: string): boolean {
+  return host === 'localhost' || (hostKind(host) !== 'name' && !host.includes('%'));
+}
+
+/** Whether the key is a retention that Kafka compares with a config of tiered storage. */
+function hasTieredBound(name: string, written: readonly WrittenConfig[], { cluster, node }: DynamicConfigs): boolean {
+  const unit = /^log\.(?:local\.)?retention\.(ms|bytes)$/.exec(name)?.[1];
+  if (unit === undefined) return false;
+  return [`log.local.retention.${unit}`, `log.remote.copy.lag.${unit}`].some(
+    (bound) => cluster.has(bound) || node.has(bound) || written.some((config) => config.name === bound),
+  );
+}
+
+/** Kafka lets one change at most double or halve a pool, and only the broker knows its present size. */
+const THREAD_POOL = /\.(?:threads|thread\.pool|fetchers)\b/;
+
+const FEATURES_OF_OLDER_BUILDS = [
+  'metadata',
+  'eligible.leader.replicas',
+  'group',
+  'kraft',
+  'share',
+  'streams',
+  'transaction',
+]
+  .map((feature) => `${feature}.version`)
+  .join();

@@ -1,0 +1,135 @@
+import { deepEqual, equal, match } from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ApiHost } from '../../src/api/host.ts';
+import { checkOwnConfigs } from '../../src/api/own_configs.ts';
+import type { Request } from '../../src/api/request.ts';
+import { storedTopicConfig } from '../../src/config/topic_config.ts';
+import { configOperation } from '../../src/controller/config_changes.ts';
+import { configsInDoubt } from '../../src/controller/kafka_brokers.ts';
+import { kafkaTiering, tieringProblem, type KafkaTiering } from '../../src/controller/tiered_topics.ts';
+import { configResourceType } from '../../src/metadata/configs_image.ts';
+import type { MetadataImage } from '../../src/metadata/metadata_image.ts';
+import { ALLOW_ALL } from '../../src/security/authorizer/authorizer.ts';
+import { resolveNode } from '../config/sources.ts';
+import { imageWithColumns } from '../metadata/metadata_fixture.ts';
+
+const { written, topics } = resolveNode('node.id=1');
+const features = 'metadata eligible.leader.replicas group kraft share streams transaction'
+  .split(' ')
+  .map((name) => ({ name: `${name}.version`, minSupportedVersion: 0, maxSupportedVersion: 1 }));
+const OLDER = { brokerId: 2, incarnationId: 'AAAAAAAAQAAAAAAAAAAAAA', features, fenced: false };
+const PRESENT = { ...OLDER, incarnationId: 'AAAAAAAAgAAAAAAAAAAAAA' };
+const KAFKA = { ...OLDER, features: features.toReversed() };
+
+function clusterWith(broker: typeof KAFKA, stored: Record<string, string> = {}, resourceName = ''): MetadataImage {
+  const { image } = imageWithColumns();
+  image.cluster.registerBroker({
+    ...broker,
+    brokerEpoch: 1,
+    endPoints: [],
+    rack: null,
+    inControlledShutdown: false,
+    isMigratingZkBroker: false,
+    logDirs: [],
+    cordonedLogDirs: null,
+  });
+  for (const [name, text] of Object.entries(stored)) {
+    image.configs.set(configResourceType.broker, resourceName, name, text);
+  }
+  return image;
+}
+
+/** Returns why node 1 rejects `name=value`, or the removal of `name`. Returns '' if it does not. */
+function rejection(
+  image: MetadataImage,
+  change: string,
+  way: 'broker' | 'controller' | 'envelope' = 'broker',
+  resourceName = '',
+): string {
+  const [name = '', value = null] = change.split('=');
+  const node = { nodeId: 1, written, tlsProblem: () => null, isControllerListener: () => way !== 'broker' };
+  const configs = [{ name, value, configOperation: configOperation[value === null ? 'delete' : 'set'] }];
+  const checked = checkOwnConfigs(
+    { validateOnly: false, resources: [{ resourceType: configResourceType.broker, resourceName, configs }] },
+    { origin: { listener: 0 }, envelopeId: way === 'envelope' ? 0 : null } as unknown as Request,
+    { authorizer: ALLOW_ALL, image, node } as unknown as ApiHost,
+    (manager, asked) => manager.planIncremental(asked),
+  );
+  return checked?.complete({ responses: [] }).responses[0]!.errorMessage ?? '';
+}
+
+test('what only Kafka can check must go through a broker of Kafka, while there is one', () => {
+  for (const change of [
+    'metric.reporters=x',
+    'remote.log.reader.threads=100',
+    'background.threads=11',
+    'max.connection.creation.rate=0',
+    'listener.name.s.max.connections=0',
+    'listener.name.s.num.network.threads=99',
+    'max.connections.per.ip.overrides=[::2]:0',
+    'max.connections.per.ip.overrides=host.invalid:0',
+    'of.a.plugin=1',
+    'log.cleanup.policy=delete,delete',
+  ]) {
+    match(rejection(clusterWith(KAFKA), change), /Broker 2 runs Apache Kafka/, change);
+    match(rejection(clusterWith(KAFKA), change, 'controller', '2'), /Broker 2 runs Apache Kafka/, change);
+    equal(rejection(clusterWith(KAFKA), change, 'envelope'), '');
+    for (const broker of [OLDER, PRESENT]) equal(rejection(clusterWith(broker), change), '');
+  }
+});
+
+test('usual changes pass beside Kafka, and so does the removal of a config that it may refuse', () => {
+  const image = clusterWith(KAFKA, { 'metric.reporters': 'x' });
+  for (const change of [
+    'log.retention.ms=-1',
+    'listener.name.s.max.connections=5',
+    'leader.replication.throttled.rate=5',
+    'millrace.default.replication.factor=3',
+    'metric.reporters',
+  ]) {
+    equal(rejection(image, change), '');
+  }
+  equal(rejection(image, 'num.io.threads=9', 'broker', '1'), '');
+});
+
+test('the size of a pool is removed through Kafka, unless that is down', () => {
+  const stored = { 'num.io.threads': '32' };
+  match(rejection(clusterWith(KAFKA, stored), 'num.io.threads'), /Apache Kafka/);
+  equal(rejection(clusterWith({ ...KAFKA, fenced: true }, stored), 'num.io.threads'), '');
+});
+
+test('a cluster-wide change must fit the configs that a broker of Kafka has of its own', () => {
+  const image = clusterWith(KAFKA, { 'log.local.retention.ms': '9', 'log.cleaner.threads': '2' }, '2');
+  match(rejection(image, 'log.retention.ms=5'), /Apache Kafka/);
+  match(rejection(image, 'log.cleaner.dedupe.buffer.size=2000000'), /Broker 2 would refuse/);
+});
+
+test('stored configs are in doubt when a broker becomes one of Kafka', () => {
+  const stored = { 'metric.reporters': 'x', 'log.retention.ms': '-1' };
+  deepEqual(configsInDoubt(clusterWith(PRESENT, stored), KAFKA), ['metric.reporters']);
+  deepEqual(configsInDoubt(clusterWith(KAFKA, stored), KAFKA), []);
+  deepEqual(configsInDoubt(clusterWith(PRESENT, stored), OLDER), []);
+});
+
+test('only brokers of Kafka restrict tiering', () => {
+  deepEqual(
+    [PRESENT, OLDER, KAFKA].map((broker) => kafkaTiering(clusterWith(broker), written)),
+    ['no Kafka', 'no Kafka', 'off'],
+  );
+  equal(kafkaTiering(clusterWith(KAFKA), resolveNode('remote.log.storage.system.enable=true').written), 'on');
+});
+
+test('a tiered topic changes only in ways that Kafka applies', () => {
+  const tiered = { 'remote.storage.enable': 'true' };
+  const problem = (tiering: KafkaTiering, configs: Record<string, string>): string => {
+    const after = new Map(Object.entries(configs));
+    const { config } = storedTopicConfig(topics.config, after);
+    return tieringProblem(tiering, new Map(Object.entries(tiered)), after, config) ?? '';
+  };
+  match(problem('on', {}), /only with remote.log.delete.on.disable/);
+  equal(problem('no Kafka', {}), '');
+  equal(problem('on', { 'remote.log.delete.on.disable': 'true' }), '');
+  const readOnly = { ...tiered, 'remote.log.copy.disable': 'true', 'local.retention.ms': '5' };
+  equal(problem('on', { ...readOnly, 'retention.ms': '5' }), '');
+  match(problem('on', { ...readOnly, 'retention.ms': '-1' }), /local retention/);
+});
