@@ -1,7 +1,8 @@
 import { visibleText } from '../../base/visible_text.ts';
 import type { NodeConfig } from '../../config/node_config.ts';
+import type { KeepingConfig } from './repair/kept_retention.ts';
 import { membershipOf, namesVoters } from './repair/recovery.ts';
-import { addedTopics } from './repair/recovery_records.ts';
+import { addedConfigs, addedTopics } from './repair/recovery_records.ts';
 import type { SurvivingLog, Survivor } from './repair/survivor.ts';
 import type { RepairRequest } from './repair_arguments.ts';
 
@@ -32,6 +33,8 @@ export interface RepairPlan {
   readonly from: SurvivorFacts | null;
   /** Topics of `node` that `from` lacks, and that stay. */
   readonly addedTopics: readonly string[];
+  /** Configs that topics get, because `from` might remove records that `node` keeps. */
+  readonly addedConfigs: readonly KeepingConfig[];
 }
 
 const NAMES_MAX = 20;
@@ -50,15 +53,25 @@ const REJOINING_RISKS = `The node gives up this metadata, and copies that of the
 its directories here are renamed to *-stray and are not served. To keep such topics, use millrace quorum recover --from.
 `;
 
+const REVIEW_CONFIGS =
+  'Set the retention that you want, and remove the configs that this command has given to topics. Until then, these topics can fill the disks.';
+
 export function planOf(command: RepairPlan['command'], own: Survivor, source: Survivor): RepairPlan {
   const added = addedTopics(source, own).map(({ name }) => name);
-  return { command, node: factsOf(own), from: source === own ? null : factsOf(source), addedTopics: added.toSorted() };
+  return {
+    command,
+    node: factsOf(own),
+    from: source === own ? null : factsOf(source),
+    addedTopics: added.toSorted(),
+    addedConfigs: addedConfigs(source, own),
+  };
 }
 
-export function planText({ command, node, from, addedTopics: added }: RepairPlan): string {
+export function planText({ command, node, from, addedTopics: added, addedConfigs: configs }: RepairPlan): string {
   const parts = [survivorText(node)];
   if (from !== null) parts.push(`This replaces it:\n\n${survivorText(from)}`);
   if (added.length > 0) parts.push(`These topics of node ${node.nodeId} are added: ${namesText(added)}\n`);
+  if (configs.length > 0) parts.push(configsText(configs));
   return [...parts, command === 'recover' ? RECOVERY_RISKS : REJOINING_RISKS].join('\n');
 }
 
@@ -83,6 +96,7 @@ export function nextSteps(
     'Partitions get leaders when their replicas are back. millrace cluster status says how to go on without lost ones.',
     'If a node stops because it has newer metadata, run millrace quorum rejoin there, and start it again.',
     ...(namesVoters(source) ? [votes] : []),
+    ...(addedConfigs(source, own).length > 0 ? [REVIEW_CONFIGS] : []),
   ];
 }
 
@@ -118,6 +132,20 @@ function survivorText({ nodeId, clusterId, directory, metadata, membership }: Su
   }
   const lines = rows.map(([name, value]) => `  ${name.padEnd(13)}${value}\n`);
   return `${visibleText(`Node ${nodeId} of cluster ${clusterId} has this metadata in ${directory}:`)}\n\n${lines.join('')}`;
+}
+
+/** Names all topics, because a second run would no longer find the difference. */
+function configsText(configs: readonly KeepingConfig[]): string {
+  const lines = [...Map.groupBy(configs, ({ name, value }) => `${name}=${value}`)].map(
+    ([config, ofTopics]) =>
+      `  ${config}  for ${visibleText(
+        ofTopics
+          .map(({ topic }) => topic)
+          .toSorted()
+          .join(', '),
+      )}\n`,
+  );
+  return `The two logs differ in retention. These topics get configs that keep the records of both:\n\n${lines.join('')}`;
 }
 
 function endText({ endOffset, endOffsetBeforeDamage: before }: LogFacts): string {

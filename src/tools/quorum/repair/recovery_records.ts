@@ -16,6 +16,7 @@ import {
   type PartitionColumns,
   type PartitionValues,
 } from '../../../shared-memory/partition_columns.ts';
+import { keepingConfigs, type KeepingConfig } from './kept_retention.ts';
 import type { Survivor } from './survivor.ts';
 
 /** More changes than a partition can have had since the survivor's last record. */
@@ -30,6 +31,12 @@ export function addedTopics(source: Survivor, own: Survivor): TopicImage[] {
     !deletedTopics.has(id) &&
     (image.topicById(id) ?? image.topicByName(name) ?? image.topicByCollisionKey(collisionKey(name))) === undefined;
   return [...own.image.topics()].filter(isUnknown);
+}
+
+/** Returns the configs that a recovery from `source` sets, so that it removes no records that `own` would keep. */
+export function addedConfigs(source: Survivor, own: Survivor): KeepingConfig[] {
+  const shared = [...own.image.topics()].filter(({ id }) => source.image.topicById(id) !== undefined);
+  return [...shared, ...addedTopics(source, own)].flatMap((topic) => keepingConfigs(source, own, topic));
 }
 
 /**
@@ -65,6 +72,9 @@ export function* recoveryRecords(
     yield metadataRecord(topicRecord, 0, { name: topic.name, topicId: topic.id });
     for (const [name, value] of topic.configs) yield metadataRecord(configRecord, 0, { ...resource, name, value });
     yield* partitions(topic, own.columns);
+  }
+  for (const { topic: resourceName, name, value } of addedConfigs(source, own)) {
+    yield metadataRecord(configRecord, 0, { resourceType: configResourceType.topic, resourceName, name, value });
   }
   // Nobody knows which brokers run. Those that do are unfenced after their next heartbeat.
   for (const { id: brokerId, epoch: brokerEpoch, isFenced } of image.cluster.brokers.values()) {

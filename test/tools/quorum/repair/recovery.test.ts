@@ -7,6 +7,8 @@ import { METADATA_VERSION, METADATA_VERSION_MAX } from '../../../../src/metadata
 import { metadataRecord } from '../../../../src/metadata/metadata_record.ts';
 import type { MetadataRecord } from '../../../../src/metadata/records.ts';
 import { beginTransactionRecord } from '../../../../src/protocol/schema/metadata/begin_transaction_record.ts';
+import { configRecord } from '../../../../src/protocol/schema/metadata/config_record.ts';
+import { planOf, planText } from '../../../../src/tools/quorum/repair_text.ts';
 import { featureLevelRecord } from '../../../../src/protocol/schema/metadata/feature_level_record.ts';
 import { recoverQuorum, refuseRecovery } from '../../../../src/tools/quorum/repair/recovery.ts';
 import { readSurvivor, type Survivor } from '../../../../src/tools/quorum/repair/survivor.ts';
@@ -90,6 +92,67 @@ test('a recovery from another node keeps the topics of both, except those that t
   const after = survivorOf(machine);
   assert.deepEqual(topicsOf(after), ['topic-0', 'topic-2', 'topic-3']);
   assert.equal(after.image.topicByName('topic-2')!.configs.get('segment.bytes'), '999');
+});
+
+/** Each text is `resource:name=value`. The resource is `topic-0`, a broker's id, or empty for the cluster. */
+function configRecords(texts: readonly string[]): MetadataRecord[] {
+  return texts.map((text) => {
+    const [resourceName, name, value] = text.split(/[:=]/) as [string, string, string];
+    return metadataRecord(configRecord, 0, {
+      resourceType: resourceName === 'topic-0' ? 2 : 4,
+      resourceName,
+      name,
+      value,
+    });
+  });
+}
+
+test('a recovery from another node removes no records that one of the two logs keeps, and says so', () => {
+  const longMax = '9223372036854775807';
+  const cases: ['added' | 'shared', own: string[], source: string[], expected: string[]][] = [
+    ['added', [':log.retention.ms=900'], [], ['retention.ms=900']],
+    ['added', [], [':log.retention.ms=5'], ['retention.ms=-1']],
+    ['added', ['topic-0:retention.ms=1'], [':log.retention.ms=5'], []],
+    ['added', [':log.cleanup.policy=compact', ':log.retention.ms=9'], [], ['cleanup.policy=compact']],
+    ['shared', [], [], []],
+    ['shared', [':log.retention.ms=900'], [], ['retention.ms=-1']],
+    ['shared', [':log.retention.ms=5'], [':log.retention.ms=900'], []],
+    ['shared', [':log.retention.ms=unreadable'], [':log.retention.ms=900'], ['retention.ms=-1']],
+    ['shared', [`topic-0:retention.ms=${longMax}`], ['topic-0:retention.ms=5'], [`retention.ms=${longMax}`]],
+    [
+      'shared',
+      [':log.retention.bytes=5', '1:log.retention.bytes=9'],
+      [':log.retention.bytes=7'],
+      ['retention.bytes=9'],
+    ],
+    ['shared', ['99:log.retention.bytes=9'], [], []],
+    ['shared', ['topic-0:cleanup.policy=compact'], [':log.cleanup.policy=delete'], ['cleanup.policy=']],
+    ['shared', [':log.cleanup.policy=delete'], [':log.cleanup.policy=compact,delete'], ['cleanup.policy=delete']],
+    ['added', [':log.cleaner.delete.retention.ms=9'], [], ['delete.retention.ms=9']],
+    [
+      'added',
+      [':log.cleaner.min.compaction.lag.ms=9'],
+      [],
+      ['min.compaction.lag.ms=9', `max.compaction.lag.ms=${longMax}`],
+    ],
+  ];
+  for (const [kind, ofOwn, ofSource, expected] of cases) {
+    const machine = new LogMachine(1);
+    const own = stoppedVoter(machine, '/data', [...topicRecords(0), ...configRecords(ofOwn)]);
+    const source = stoppedVoter(machine, '/copy', [
+      ...topicRecords(kind === 'shared' ? 0 : 1),
+      ...configRecords(ofSource),
+    ]);
+    recoverQuorum(portsOf(machine), config, own, source);
+    const configsOf = ({ image }: Survivor): string[] =>
+      [...image.topicByName('topic-0')!.configs].map((entry) => entry.join('='));
+    const before = configsOf(kind === 'shared' ? source : own);
+    assert.deepEqual(
+      configsOf(survivorOf(machine)).filter((one) => !before.includes(one)),
+      expected,
+    );
+    assert.deepEqual([...(planText(planOf('recover', own, source)).match(/\S+(?= +for topic-0)/g) ?? [])], expected);
+  }
 });
 
 test('I19: after a loss of power at any step of a recovery, both quorums are recovered or none is', () => {
