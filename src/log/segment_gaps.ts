@@ -1,7 +1,9 @@
 import { DiskError } from '../port/disk.ts';
+import { readWholeFile } from './atomic_file.ts';
 import { wasCompacted } from './checkpoint_file.ts';
 import { compactedName, gapEndOf, gapMarkName, gapsMarkedName, markCompacted, markGap } from './gap_marks.ts';
 import { hasReservedIndex } from './index_files.ts';
+import { leaderEpochCheckpointName, LeaderEpochs } from './leader_epochs.ts';
 import { relativeOffsetLimit } from './log_config.ts';
 import { LogFailure } from './log_failure.ts';
 import type { LogOpeningOptions } from './log_opening_options.ts';
@@ -33,6 +35,8 @@ export class SegmentGaps {
   readonly #options: LogOpeningOptions;
   readonly #names: readonly string[];
   #hasCompactedGap = false;
+  /** Answer of `#readRaisedStart`, or null as long as nobody has asked. */
+  #hasRaisedStart: boolean | null = null;
 
   /** @param names the files in the directory of the log */
   constructor(options: LogOpeningOptions, names: readonly string[]) {
@@ -76,7 +80,25 @@ export class SegmentGaps {
    */
   get mayContainRecoveryPoint(): boolean {
     const { recoveryPoint, logStartOffset, config } = this.#options;
-    return recoveryPoint <= logStartOffset && config.isOfTopic && !this.#names.includes(onlyMillraceName);
+    if (!config.isOfTopic || this.#names.includes(onlyMillraceName)) return false;
+    if (recoveryPoint <= logStartOffset || this.#names.includes(this.#raisedStartMark)) return true;
+    return (this.#hasRaisedStart ??= this.#readRaisedStart());
+  }
+
+  /**
+   * Returns whether the leader epochs show a log start at or above the recovery point. Apache Kafka cuts them as soon as
+   * it raises the log start, but writes the checkpoint of log starts only from time to time.
+   */
+  #readRaisedStart(): boolean {
+    const { disk, kernels, directory, recoveryPoint } = this.#options;
+    const bytes = readWholeFile(disk, `${directory}/${leaderEpochCheckpointName}`);
+    const epochs = bytes instanceof DiskError ? null : LeaderEpochs.parse(kernels, bytes);
+    return epochs !== null && epochs.size > 0 && epochs.startOffsetAt(0) >= recoveryPoint;
+  }
+
+  /** The opening rewrites the leader epochs. The mark of an empty gap keeps what they showed, in case of another crash. */
+  get #raisedStartMark(): string {
+    return gapMarkName(this.#options.recoveryPoint, this.#options.recoveryPoint);
   }
 
   /** Returns whether the segment at `next` may follow one that ends at `from`. `lastBase` is that of the last segment. */
@@ -138,8 +160,13 @@ export class SegmentGaps {
    * gap is a loss. If a file cannot be removed or created, the next opening tries again.
    */
   settle(segments: readonly Segment[]): LogFailure | null {
-    const { disk, directory, config } = this.#options;
+    const { disk, directory, config, recoveryPoint } = this.#options;
+    if (this.#hasRaisedStart === true) {
+      const error = markGap(disk, directory, recoveryPoint, recoveryPoint) ?? disk.syncDirectory(directory);
+      if (error !== null) return LogFailure.ofDisk(error);
+    }
     for (const name of this.#names) {
+      if (name === this.#raisedStartMark) continue;
       const end = gapEndOf(name);
       if (end >= 0 && !segments.some(({ baseOffset }) => baseOffset === end)) disk.unlink(`${directory}/${name}`);
     }

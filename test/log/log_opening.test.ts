@@ -254,6 +254,29 @@ test('a recovery point in a gap is accepted only where Apache Kafka has raised i
   assert.ok(open([0, 9], 5, false) instanceof LogFailure, 'only Millrace has written the log');
 });
 
+test('the leader epochs of Apache Kafka explain a recovery point in a gap if the log start is outdated', () => {
+  for (const [firstEpochStart, isSound] of [
+    [4, false],
+    [5, true],
+    [9, true],
+  ] as const) {
+    const machine = new LogMachine(1);
+    machine.open(config).close(false);
+    machine.restart();
+    machine.disk.unlink(`${directory}/${onlyMillraceName}`);
+    machine.put(
+      pathOf(0, '.log'),
+      concatenated([0, 9, 10].map((baseOffset) => makeBatch({ baseOffset, timestamps: [1] }))),
+    );
+    machine.put(`${directory}/leader-epoch-checkpoint`, new TextEncoder().encode(`0\n1\n0 ${firstEpochStart}\n`));
+    for (let crashes = 0; crashes < 3; crashes++) {
+      const log = machine.tryOpen({ ...config, isOfTopic: true }, { recoveryPoint: 5, logStartOffset: 0 });
+      assert.equal(log instanceof LogFailure ? log.kind : log.logEndOffset, isSound ? 11 : 'corrupt');
+      machine.crash(false);
+    }
+  }
+});
+
 test('a missing or shortened segment in the middle is a failure, not a shorter log', () => {
   const source = written();
   const middle = source.log.segments[1]!.baseOffset;
