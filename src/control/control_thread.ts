@@ -34,6 +34,7 @@ import { buildRegisteredNode, type RegisteredNode } from './registration/registe
 import { buildRequests, type ControlRequests } from './requests/control_requests.ts';
 import { SecurityChanges } from './requests/security_changes.ts';
 import { buildStartAndStop, spawnShards, type StartAndStop } from './start_and_stop.ts';
+import { quorumClosing } from './withdrawal.ts';
 
 /**
  * The control thread: it starts the shards, takes part in the metadata quorum, and stops the node. It never touches a
@@ -446,6 +447,14 @@ export class ControlThread implements ChannelHandler {
 
   #left(checkpointFailure: LogFailure | null): void {
     if (this.#hasEnded()) return;
+    const { clock } = this.#ports;
+    const busySinceMs = [this.#metadata, this.#membershipGroup].map((one) => one?.member.diskBusySinceMs ?? Infinity);
+    const closing = quorumClosing(clock.monotonicMs(), Math.min(...busySinceMs));
+    if (closing === 'wait') return void clock.schedule(TICK_MS, () => this.#left(checkpointFailure));
+    if (closing === 'give up') {
+      const hang = `A sync of the metadata log in ${this.#config.storage.metadataDirectory} does not return`;
+      return this.#fail(`${hang}, so the stop is not clean. Check the disk`, EXIT_CONFIGURATION);
+    }
     this.#requests.link.close();
     this.#requests.members.close();
     const failures = [this.#metadata.close(), this.#membershipGroup?.close() ?? null];

@@ -30,6 +30,15 @@ export class Withdrawal {
   }
 }
 
+/**
+ * Decides whether a node that stops may close the logs of its quorums. Closing blocks control, so behind a sync that hangs,
+ * not even a second signal would end the process. Giving up loses nothing: a quorum counts only synced records.
+ */
+export function quorumClosing(nowMs: number, diskBusySinceMs: number): 'close' | 'wait' | 'give up' {
+  const waitedMs = nowMs - diskBusySinceMs;
+  return waitedMs >= PATIENCE_MS ? 'give up' : waitedMs >= SLOW_MS ? 'wait' : 'close';
+}
+
 const SLOW_MS = 1000;
 /** A sound disk under heavy load can take many seconds for a sync, and that on all brokers at once. */
 const PATIENCE_MS = 30_000;

@@ -24,3 +24,19 @@ test('a broker leaves service while a sync of its metadata log hangs, and then r
   scenario.recover();
   assert.equal(greet().errorCode, 0);
 });
+
+test('a stop waits for a slow sync of the metadata log, gives up one that hangs, and blames the disk', () => {
+  for (const milliseconds of [20_000, 500_000]) {
+    using scenario = new TransactionScenario({ replicas: [[3, 4]] });
+    const node = scenario.node(3);
+    const effect = { kind: 'stall', milliseconds } as const;
+    node.disk.faults.arm({ operations: ['sync'], path: '__cluster_metadata-0/0', times: 1, effect });
+    node.stop();
+    scenario.world.runFor(35_000);
+    assert.equal(node.state, 'down');
+    const { code, reason } = node.exits.pop()!;
+    if (milliseconds < 30_000) assert.equal(code, 0);
+    else assert.match(reason, /^A sync of the metadata log .* does not return/);
+    assert.match(JSON.stringify(node.log.lines), /has not reached this node's metadata log/);
+  }
+});
