@@ -37,6 +37,29 @@ export async function checkNothingHidden(
   throw new AdminError('denied', `${danger} that you may not describe; it needs Describe on all topics`);
 }
 
+/**
+ * Rejects unless the running brokers agree on the replicas of these brokers. One that gets no new metadata goes on
+ * answering until it is fenced, and a plan from its answers would miss replicas or undo moves.
+ */
+export async function checkViewsAgree(cluster: ClusterClient, nodeIds: readonly number[]): Promise<void> {
+  const { answers } = await gatherFromBrokers(cluster, async (nodeId) => {
+    const { topics } = await cluster.metadataAt(nodeId, null);
+    const held = topics.flatMap(({ name, partitions }) =>
+      partitions
+        .filter(({ replicaNodes }) => replicaNodes.some((id) => nodeIds.includes(id)))
+        .map(({ partitionIndex, replicaNodes }) => `${name} ${partitionIndex} ${replicaNodes.join()}`),
+    );
+    return { nodeId, view: held.toSorted().join(';') };
+  });
+  const other = answers.find(({ view }) => view !== answers[0]!.view);
+  if (other === undefined) return;
+  throw new AdminError(
+    'unavailable',
+    `brokers ${answers[0]!.nodeId} and ${other.nodeId} disagree on the replicas to move, so one has old metadata; ` +
+      "see 'millrace cluster status', and drain again",
+  );
+}
+
 /** Returns the partitions on these brokers that a plan has not known of, such as those of a topic that is newer. */
 export async function latecomers(
   cluster: ClusterClient,

@@ -6,7 +6,7 @@ import { listMembers } from '../members.ts';
 import { existingTopics, partitionName, partitionsOf, partitionsText, type PartitionState } from '../partitions.ts';
 import type { MissingNode } from '../shapes/common.ts';
 import type { Assignment, MoveGoal, MovePlan, PartitionOutcomes } from '../shapes/reassignments.ts';
-import { checkNothingHidden } from './leftovers.ts';
+import { checkNothingHidden, checkViewsAgree } from './leftovers.ts';
 import { Placement } from './placement.ts';
 import { alterReassignments, ongoingMoves } from './reassignments.ts';
 
@@ -14,6 +14,7 @@ type Move = PartitionState & { readonly to: number[] };
 
 /** Works out the moves that reach a goal, and changes nothing. Rejects if one of them is impossible or unsafe. */
 export async function planMoves(cluster: ClusterClient, goal: MoveGoal): Promise<MovePlan> {
+  if (goal.kind === 'drain') await cluster.retrying(() => checkViewsAgree(cluster, goal.nodeIds));
   const brokers = await registeredBrokers(cluster);
   const partitions = (await existingTopics(cluster, topicsOf(goal))).flatMap(partitionsOf);
   const racks = new Map(brokers.map(({ nodeId, rack }) => [nodeId, rack]));

@@ -1,7 +1,7 @@
 import { rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ClusterClient } from '../../../src/admin/cluster_client.ts';
-import { checkNothingHidden } from '../../../src/admin/moves/leftovers.ts';
+import { checkNothingHidden, checkViewsAgree } from '../../../src/admin/moves/leftovers.ts';
 import { ErrorCode } from '../../../src/protocol/errors.ts';
 
 test('only a user who may describe all topics can drain a broker that is down', async () => {
@@ -15,4 +15,19 @@ test('only a user who may describe all topics can drain a broker that is down', 
   await rejects(checkNothingHidden(restricted, [2], []), /might miss topics that you may not describe/);
   await checkNothingHidden(restricted, [1], []);
   await checkNothingHidden(clusterWith(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION), [2], []);
+});
+
+test('a drain is not planned while a broker has an old view of its replicas', async () => {
+  const cluster = {
+    askAny: () => ({ errorCode: 0, brokers: [] }),
+    gather: async (_: unknown, ask: (nodeId: number) => Promise<unknown>) => ({
+      answers: await Promise.all([1, 3].map(ask)),
+      missing: [],
+    }),
+    metadataAt: (nodeId: number) => ({
+      topics: nodeId === 3 ? [] : [{ name: 'new', partitions: [{ partitionIndex: 0, replicaNodes: [2] }] }],
+    }),
+  } as unknown as ClusterClient;
+  await rejects(checkViewsAgree(cluster, [2]), /brokers 1 and 3 disagree/);
+  await checkViewsAgree(cluster, [3]);
 });
