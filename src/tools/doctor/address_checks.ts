@@ -91,9 +91,8 @@ async function checkGreeting({ options, address, server, source }: Target): Prom
   const finding = `${server} ${options.explain(answer, 'ApiVersions', options.requestTimeoutMs)}`;
   if (answer.failure === 'refused') return [failed('protocol', finding, `${toListener}.`)];
   const ownKey = tls === null ? '' : 'ssl.keystore.location here, and ';
-  return [
-    failed('protocol', finding, `${toListener}. If it is one, check ${ownKey}the broker's log and max.connections.`),
-  ];
+  const advice = `Read the broker's log: it serves nobody while its disk hangs. Check ${ownKey}the broker's max.connections.`;
+  return [failed('protocol', finding, `${advice} ${toListener} if this is none.`)];
 }
 
 function tlsAdvice(why: string, source: string): string {
