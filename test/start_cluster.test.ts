@@ -181,3 +181,20 @@ test('an emptied first node gets the cluster id of the next', limited, async (t)
   await rejects(startCluster({ nodes: 3, dataDirectory }), /node-3/);
   match(await readFile(fileOf(1), 'utf8'), /OneBrokerOneBroker000A/);
 });
+
+test(
+  'a stored cluster that has lost most of its controllers is refused, and nothing is formatted',
+  limited,
+  async (t) => {
+    const dataDirectory = await mkdtemp(join(tmpdir(), 'millrace-kept-'));
+    t.after(() => rm(dataDirectory, { recursive: true }));
+    const survivor = join(dataDirectory, 'node-3');
+    await mkdir(join(dataDirectory, 'node-2'));
+    await mkdir(join(survivor, '__cluster_metadata-0'), { recursive: true });
+    await writeFile(join(survivor, '__cluster_metadata-0', '00000000000000000000.log'), '');
+    await writeFile(join(survivor, 'meta.properties'), 'version=1\nnode.id=3\ncluster.id=OneBrokerOneBroker000A\n');
+    await rejects(startCluster({ nodes: 2, dataDirectory }), /a cluster of 3 nodes, not 2/);
+    await rejects(startCluster({ nodes: 3, dataDirectory }), /has none: node-1, node-2/);
+    deepEqual(await readdir(join(dataDirectory, 'node-2')), []);
+  },
+);

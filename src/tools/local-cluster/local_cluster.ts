@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -116,6 +117,7 @@ export class LocalCluster {
       planNode(at + 1, ports, voters, join(dataDirectory, `node-${at + 1}`), options, machine),
     );
     checkHttpListeners(plans);
+    await checkMajorityIsStored(plans);
     const clusterId = format(plans, machine);
 
     const logFailure = Promise.withResolvers<never>();
@@ -302,7 +304,8 @@ function checkHttpListeners(plans: readonly NodePlan[]): void {
 /** The start files name the controllers, so a stored cluster keeps its number of nodes. */
 async function checkStoredNodes(dataDirectory: string, nodes: number): Promise<void> {
   const names = await readdir(dataDirectory).catch((): string[] => []);
-  const stored = names.filter((name) => /^node-\d+$/.test(name)).length;
+  // The highest id counts, because a directory may have been removed, and fewer nodes can have other controllers.
+  const stored = Math.max(0, ...names.map((name) => Number(/^node-(\d+)$/.exec(name)?.[1] ?? 0)));
   if (stored === 0 && names.includes('meta.properties')) {
     // That node would take `node-1` for a partition of its own, and set it aside at its next start.
     throw new Error(
@@ -313,6 +316,25 @@ async function checkStoredNodes(dataDirectory: string, nodes: number): Promise<v
   throw new Error(
     `${dataDirectory} contains a cluster of ${stored} nodes, not ${nodes}. Choose that number, or another directory.`,
   );
+}
+
+/** A majority of empty controllers would elect one of themselves, and serve an empty cluster under the old id. */
+async function checkMajorityIsStored(plans: readonly NodePlan[]): Promise<void> {
+  const hasRecords = await Promise.all(plans.map(({ config }) => hasMetadata(config.storage.metadataDirectory)));
+  const survivor = plans[hasRecords.indexOf(true)];
+  const controllers = plans.filter(({ config }) => config.roles.includes('controller'));
+  // A controller that is formatted but has no records may just have been stopped during the first election.
+  const emptied = controllers.filter(({ dataDirectory }) => !existsSync(join(dataDirectory, 'meta.properties')));
+  if (survivor === undefined || 2 * emptied.length < controllers.length) return;
+  throw new Error(
+    `${survivor.dataDirectory} has the data of a cluster, but the majority of its controllers has none: ` +
+      `${emptied.map(({ id }) => `node-${id}`).join(', ')}. Restore their directories, or choose another directory for a new cluster.`,
+  );
+}
+
+async function hasMetadata(directory: string): Promise<boolean> {
+  const names = await readdir(join(directory, '__cluster_metadata-0')).catch((): string[] => []);
+  return names.some((name) => name.endsWith('.log'));
 }
 
 /** Formats new directories, and returns the cluster's id. */
