@@ -320,6 +320,7 @@ export class ControlThread implements ChannelHandler {
     members.tick(nowMs);
     this.#metadata.tick(nowMs);
     this.#membershipGroup?.tick(nowMs);
+    if (stopPhases.hasEnded && this.#quorumClosing === 'give up') return this.#giveUpStop();
     // All other work has ended when the node leaves the cluster.
     if (this.#phase === 'leaving') return this.#schedule(nowMs);
     this.#logs.tick(nowMs, this.#phase === 'ready');
@@ -447,13 +448,8 @@ export class ControlThread implements ChannelHandler {
 
   #left(checkpointFailure: LogFailure | null): void {
     if (this.#hasEnded()) return;
-    const { clock } = this.#ports;
-    const busySinceMs = [this.#metadata, this.#membershipGroup].map((one) => one?.member.diskBusySinceMs ?? Infinity);
-    const closing = quorumClosing(clock.monotonicMs(), Math.min(...busySinceMs));
-    if (closing === 'wait') return void clock.schedule(TICK_MS, () => this.#left(checkpointFailure));
-    if (closing === 'give up') {
-      const hang = `A sync of the metadata log in ${this.#config.storage.metadataDirectory} does not return`;
-      return this.#fail(`${hang}, so the stop is not clean. Check the disk`, EXIT_CONFIGURATION);
+    if (this.#quorumClosing !== 'close') {
+      return void this.#ports.clock.schedule(TICK_MS, () => this.#left(checkpointFailure));
     }
     this.#requests.link.close();
     this.#requests.members.close();
@@ -469,6 +465,17 @@ export class ControlThread implements ChannelHandler {
     }
     this.#end();
     this.#events.stopped();
+  }
+
+  get #quorumClosing(): ReturnType<typeof quorumClosing> {
+    const busySinceMs = [this.#metadata, this.#membershipGroup].map((one) => one?.member.diskBusySinceMs ?? Infinity);
+    return quorumClosing(this.#ports.clock.monotonicMs(), Math.min(...busySinceMs));
+  }
+
+  /** The records of all partitions are synced by now. Their checkpoints may hang on the same disk, and are not needed. */
+  #giveUpStop(): void {
+    const hang = `A sync of the metadata log in ${this.#config.storage.metadataDirectory} does not return`;
+    this.#fail(`${hang}, so the stop is not clean. Check the disk`, EXIT_CONFIGURATION);
   }
 
   #shardExited(thread: number, failure: ThreadFailure | null): void {

@@ -27,6 +27,11 @@ export class StopPhases {
     this.#done = done;
   }
 
+  /** Whether every shard has synced and closed its logs. */
+  get hasEnded(): boolean {
+    return this.#phase === STOP_CLOSE && this.#awaited === 0;
+  }
+
   begin(): void {
     this.#awaited = this.#shards;
     for (let thread = 1; thread <= this.#shards; thread++) this.#orders.stop(thread, this.#phase);

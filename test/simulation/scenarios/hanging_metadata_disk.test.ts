@@ -26,11 +26,16 @@ test('a broker leaves service while a sync of its metadata log hangs, and then r
 });
 
 test('a stop waits for a slow sync of the metadata log, gives up one that hangs, and blames the disk', () => {
-  for (const milliseconds of [20_000, 500_000]) {
+  for (const [milliseconds, stallsCheckpoint] of [
+    [20_000, false],
+    [500_000, false],
+    [500_000, true],
+  ] as const) {
     using scenario = new TransactionScenario({ replicas: [[3, 4]] });
     const node = scenario.node(3);
     const effect = { kind: 'stall', milliseconds } as const;
     node.disk.faults.arm({ operations: ['sync'], path: '__cluster_metadata-0/0', times: 1, effect });
+    if (stallsCheckpoint) node.disk.faults.arm({ operations: ['sync'], path: 'offset-checkpoint', times: 1, effect });
     node.stop();
     scenario.world.runFor(35_000);
     assert.equal(node.state, 'down');
