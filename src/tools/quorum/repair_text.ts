@@ -54,7 +54,7 @@ its directories here are renamed to *-stray and are not served. To keep such top
 `;
 
 const REVIEW_CONFIGS =
-  'Set the retention that you want, and remove the configs that this command has given to topics. Until then, these topics can fill the disks.';
+  'Give the listed configs the values that you want, or their topics can fill the disks. Do not just remove them: the defaults may keep fewer records.';
 
 export function planOf(command: RepairPlan['command'], own: Survivor, source: Survivor): RepairPlan {
   const added = addedTopics(source, own).map(({ name }) => name);

@@ -25,15 +25,23 @@ type Widest = (name: TopicKeyName, settings: readonly Setting[]) => string;
 /** Apache Kafka adds the times of compaction to its clock, so the largest number would overflow. */
 const CENTURY_MS = 100 * 365 * 24 * 3600 * 1000;
 const LONG_MAX = 2n ** 63n - 1n;
+const COMPACTION_KEYS = ['cleanup.policy', 'delete.retention.ms', 'min.compaction.lag.ms'] as const;
 
 /** Returns the configs that a topic of `own` needs in a log that continues `source`, to keep what either log keeps. */
 export function keepingConfigs(source: Survivor, own: Survivor, topic: TopicImage): KeepingConfig[] {
   const twin = source.image.topicById(topic.id);
   const brokers = [...new Set([...replicasOf(own, topic), ...(twin ? replicasOf(source, twin) : [])])];
   const found: KeepingConfig[] = [];
+  const settings = (name: TopicKeyName): [before: Setting[], after: Setting[]] => [
+    brokers.map((id) => settingOf(own, topic, id, name)),
+    brokers.map((id) => settingOf(source, twin ?? topic, id, name)),
+  ];
+  const differs = (name: TopicKeyName): boolean => {
+    const [before, after] = settings(name);
+    return before.some((one, at) => one !== after[at]);
+  };
   const keep = (name: TopicKeyName, widest: Widest): readonly Setting[] => {
-    const before = brokers.map((id) => settingOf(own, topic, id, name));
-    const after = brokers.map((id) => settingOf(source, twin ?? topic, id, name));
+    const [before, after] = settings(name);
     const suffices = (one: Setting, at: number): boolean =>
       one === before[at] || (valueOf(name, one) !== null && widest(name, [one]) === widest(name, [one, before[at]!]));
     if (after.every(suffices)) return after;
@@ -42,12 +50,17 @@ export function keepingConfigs(source: Survivor, own: Survivor, topic: TopicImag
     return [value];
   };
   const policies = keep('cleanup.policy', sharedPolicies);
-  const mayApply = (policy: string): boolean => policies.some((one) => policiesOf(one)?.includes(policy) ?? true);
-  if (mayApply('delete')) {
+  // The limits of a policy that is switched off here matter too, because the operator may switch it on again.
+  const [ownPolicies, otherPolicies] = settings('cleanup.policy');
+  if (mayInclude(ownPolicies, 'delete')) {
     keep('retention.ms', widestRetention);
-    keep('retention.bytes', widestRetention);
+    // With less compaction the log grows, and a limit on its size would remove the last values of old keys.
+    const isCompacted = [...ownPolicies, ...otherPolicies].some((one) => policiesOf(one)?.includes('compact'));
+    if (isCompacted && COMPACTION_KEYS.some(differs) && mayInclude(policies, 'delete')) {
+      found.push({ topic: topic.name, name: 'retention.bytes', value: '-1' });
+    } else keep('retention.bytes', widestRetention);
   }
-  if (mayApply('compact')) {
+  if (mayInclude(ownPolicies, 'compact')) {
     keep('delete.retention.ms', longestDelay);
     keep('min.compaction.lag.ms', longestDelay);
   }
@@ -56,6 +69,10 @@ export function keepingConfigs(source: Survivor, own: Survivor, topic: TopicImag
     found.push({ topic: topic.name, name: 'max.compaction.lag.ms', value: `${LONG_MAX}` });
   }
   return found;
+}
+
+function mayInclude(policies: readonly Setting[], policy: string): boolean {
+  return policies.some((one) => policiesOf(one)?.includes(policy) ?? true);
 }
 
 function sharedPolicies(_name: TopicKeyName, settings: readonly Setting[]): string {

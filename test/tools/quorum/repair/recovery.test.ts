@@ -109,6 +109,7 @@ function configRecords(texts: readonly string[]): MetadataRecord[] {
 
 test('a recovery from another node removes no records that one of the two logs keeps, and says so', () => {
   const longMax = '9223372036854775807';
+  const bounded = ['topic-0:cleanup.policy=compact,delete', 'topic-0:retention.bytes=9'];
   const cases: ['added' | 'shared', own: string[], source: string[], expected: string[]][] = [
     ['added', [':log.retention.ms=900'], [], ['retention.ms=900']],
     ['added', [], [':log.retention.ms=5'], ['retention.ms=-1']],
@@ -127,7 +128,25 @@ test('a recovery from another node removes no records that one of the two logs k
     ],
     ['shared', ['99:log.retention.bytes=9'], [], []],
     ['shared', ['topic-0:cleanup.policy=compact'], [':log.cleanup.policy=delete'], ['cleanup.policy=']],
-    ['shared', [':log.cleanup.policy=delete'], [':log.cleanup.policy=compact,delete'], ['cleanup.policy=delete']],
+    [
+      'shared',
+      [':log.cleanup.policy=delete'],
+      [':log.cleanup.policy=compact,delete'],
+      ['cleanup.policy=delete', 'retention.bytes=-1'],
+    ],
+    [
+      'shared',
+      ['topic-0:cleanup.policy=delete', 'topic-0:retention.ms=-1'],
+      [],
+      ['cleanup.policy=', 'retention.ms=-1'],
+    ],
+    ['shared', bounded, bounded, []],
+    [
+      'shared',
+      [...bounded, 'topic-0:delete.retention.ms=9'],
+      [...bounded, 'topic-0:delete.retention.ms=5'],
+      ['retention.bytes=-1', 'delete.retention.ms=9'],
+    ],
     ['added', [':log.cleaner.delete.retention.ms=9'], [], ['delete.retention.ms=9']],
     [
       'added',
