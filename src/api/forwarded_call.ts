@@ -109,7 +109,9 @@ export function forwardedHandler<Q extends Fields, R extends Fields>(call: Forwa
       const asked = call.convertRequest(body, apiVersion);
       const write = (writer: ByteWriter): void => requests.encode(writer, version, asked);
       const forwarding = onlyThisNode ? 'never' : 'repeatedly';
-      const header = clientCall(kind, clientOf(request, host), { apiVersion: version, forwarding });
+      const client = clientOf(request, host);
+      const sender = request.envelopeId === null ? client : { ...client, isForwarded: true as const };
+      const header = clientCall(kind, sender, { apiVersion: version, forwarding });
       host.ask(CONTROL, header, write, awaited(request, host, answered));
     },
   };

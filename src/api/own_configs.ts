@@ -7,7 +7,7 @@ import {
   type ResourceOutcome,
 } from '../controller/config_manager.ts';
 import { ConfigValidation } from '../controller/config_validation.ts';
-import { kafkaBrokerProblem, kafkaBrokers } from '../controller/kafka_brokers.ts';
+import { kafkaBrokers } from '../controller/kafka_brokers.ts';
 import { kafkaTiering } from '../controller/tiered_topics.ts';
 import { CLUSTER_DEFAULT, configResourceType } from '../metadata/configs_image.ts';
 import { ErrorCode } from '../protocol/errors.ts';
@@ -35,8 +35,7 @@ interface ConfigsResponse {
  * knows. So clients send them to the broker that they concern (KIP-226), and it rejects those of other brokers. The
  * active controller checks the rest.
  *
- * Also checks changes that reach brokers of Apache Kafka. The controller cannot, because it does not know whether such a
- * broker has received the request and checked it already.
+ * Also checks changes that reach brokers of Apache Kafka, because a controller of Kafka does not.
  *
  * The outcome says something of the start file, so the client needs its permission on this broker too.
  */
@@ -98,7 +97,6 @@ function configsOf({ image, node }: ApiHost, rights: Rights): ConfigManager {
       written,
       tlsProblem: node.tlsProblem,
       kafkaTiering: kafkaTiering(image, written),
-      kafkaProblem: (name, entries) => kafkaBrokerProblem(image, written, name, entries),
       dynamic: (id) => image.configs.ofBroker(id),
     }),
     hasTopic: () => false,

@@ -48,6 +48,8 @@ export interface ClientIdentity {
   readonly address: string;
   /** Index of the listener in the node's configuration. */
   readonly listener: number;
+  /** Set if another node has received the request, and sent it here in an Envelope. */
+  readonly isForwarded?: true;
   /** Its quota of request time on this node, if it has one. */
   readonly payer?: Payer;
 }
@@ -84,6 +86,7 @@ export function writeHeader(writer: ByteWriter, header: CallHeader): void {
   writer.compactString(client.clientId);
   writer.compactString(client.address);
   writer.int16(client.listener);
+  writer.boolean(client.isForwarded === true);
   const { payer } = client;
   writer.boolean(payer !== undefined);
   if (payer === undefined) return;
@@ -109,7 +112,8 @@ function readClient(reader: ByteReader): ClientIdentity {
   const isByToken = reader.boolean();
   const clientId = reader.compactString();
   const address = reader.compactString();
-  const client = { principal, isByToken, clientId, address, listener: reader.int16() };
+  const direct = { principal, isByToken, clientId, address, listener: reader.int16() };
+  const client: ClientIdentity = reader.boolean() ? { ...direct, isForwarded: true } : direct;
   if (!reader.boolean()) return client;
   const payer = {
     set: reader.int32(),

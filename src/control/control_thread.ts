@@ -505,6 +505,7 @@ export class ControlThread implements ChannelHandler {
     this.#phase = 'ended';
     this.#node.elections.close();
     this.#requests.brokerApis.close();
+    this.#requests.kafkaChecks.close();
     this.#status.close();
     this.#logs.end();
     this.#timer?.cancel();

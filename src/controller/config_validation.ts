@@ -32,8 +32,6 @@ export interface ConfigValidationOptions {
   /** Says why this node cannot use changed TLS configs, or returns null. */
   readonly tlsProblem: (before: DynamicConfigs, after: DynamicConfigs) => string | null;
   readonly kafkaTiering?: KafkaTiering;
-  /** Says why a broker of Apache Kafka may refuse broker configs. Only the node that a client has asked checks this. */
-  readonly kafkaProblem?: (resourceName: string, entries: ReadonlyMap<string, string>) => string | null;
 }
 
 /** Validates the complete configs of a resource. The checks and their order are Kafka's. */
@@ -86,7 +84,7 @@ export class ConfigValidation {
     entries: ReadonlyMap<string, string>,
     present: ReadonlyMap<string, string>,
   ): ConfigRejection | null {
-    const { kafkaTiering = 'no Kafka', kafkaProblem } = this.#options;
+    const { kafkaTiering = 'no Kafka' } = this.#options;
     const hasKafka = kafkaTiering !== 'no Kafka';
     switch (resourceType) {
       case configResourceType.topic: {
@@ -107,7 +105,6 @@ export class ConfigValidation {
         const problem =
           dynamicConfigsProblem(entries, isOfOneBroker, isOther ? null : nodeValue) ??
           (hasKafka ? changedDefaultsProblem(entries, present) : null) ??
-          kafkaProblem?.(name, entries) ??
           (isOther ? null : (combinationProblem(written, before, after) ?? this.#options.tlsProblem(before, after)));
         // Kafka tells a broker's rejections as bad requests (KAFKA-13609).
         return problem === null ? null : invalidRequest(problem);

@@ -1,7 +1,7 @@
 /**
  * A broker of Apache Kafka applies its dynamic configs as a whole. If it refuses one, it ignores all later changes, also a
  * raised retention, and the other replicas follow its deletions. Kafka prevents that on the broker that receives a request,
- * and its controller checks nothing. So a node of Millrace that receives one lets pass only what it can check as Kafka does.
+ * and its controller checks nothing. So a node of Millrace that receives one asks Kafka about what it cannot check alike.
  */
 import { hostKind } from '../config/address.ts';
 import { parseAddressCaps } from '../config/address_caps.ts';
@@ -11,7 +11,7 @@ import { TOPIC_CONFIGS } from '../config/keys.ts';
 import { findBrokerKey, readListenerKey } from '../config/listener_keys.ts';
 import type { WrittenConfig } from '../config/node_config.ts';
 import { textToStore } from '../config/stored_value.ts';
-import { InvalidValue, parseConfigValue, quoted } from '../config/value.ts';
+import { InvalidValue, parseConfigValue } from '../config/value.ts';
 import { mayDestroyRecords, type BrokerImage } from '../metadata/cluster_image.ts';
 import { CLUSTER_DEFAULT } from '../metadata/configs_image.ts';
 import type { MetadataImage } from '../metadata/metadata_image.ts';
@@ -31,43 +31,33 @@ function isKafka(broker: Pick<BrokerImage, 'incarnationId' | 'features'>): boole
 }
 
 /**
- * Returns why a broker of Kafka must receive this change of broker configs itself, or null.
+ * Returns the brokers of Kafka that may refuse a change of broker configs, with the names of the configs in doubt.
  *
  * @param written the start file of this node, which stands in for the unknown ones of Kafka's brokers
  * @param entries all configs of the resource after the change
  */
-export function kafkaBrokerProblem(
+export function changesInDoubt(
   image: Pick<MetadataImage, 'cluster' | 'configs'>,
   written: readonly WrittenConfig[],
   resourceName: string,
   entries: ReadonlyMap<string, string>,
-): string | null {
+): { readonly broker: BrokerImage; readonly names: readonly string[] }[] {
   const layer = resourceName === CLUSTER_DEFAULT ? 'cluster' : 'node';
-  for (const { id, isFenced } of kafkaBrokers(image)) {
-    if (layer === 'node' && resourceName !== String(id)) continue;
-    const before = image.configs.ofBroker(id);
+  return kafkaBrokers(image).flatMap((broker) => {
+    if (layer === 'node' && resourceName !== String(broker.id)) return [];
+    const before = image.configs.ofBroker(broker.id);
     const after = { ...before, [layer]: entries };
     const changed = [...before[layer].keys(), ...entries.keys()].filter(
       (name) => before[layer].get(name) !== entries.get(name),
     );
-    // A broker that is down can check nothing, and the removed config may be what keeps it down.
-    if (isFenced && changed.every((name) => !entries.has(name))) continue;
-    const unchecked = changed.find((name) => {
+    if (combinationProblem(written, before, after) !== null) return [{ broker, names: changed }];
+    const names = changed.filter((name) => {
       if (hasTieredBound(name, written, after)) return true;
       if (layer === 'cluster' && !entries.has(name)) return THREAD_POOL.test(name);
       return !isKnownToPass(name, entries.get(name) ?? before.node.get(name)!);
     });
-    if (unchecked !== undefined) {
-      const otherwise = layer === 'cluster' ? ', or set the config for each broker by its id' : '';
-      return (
-        `Broker ${id} runs Apache Kafka, which may refuse this change of ${quoted(unchecked)} and then ignore all later ` +
-        `ones. Send the request to that broker, so that it checks the change${otherwise}.`
-      );
-    }
-    const problem = combinationProblem(written, before, after);
-    if (problem !== null) return `Broker ${id} would refuse this change: ${problem}`;
-  }
-  return null;
+    return names.length === 0 ? [] : [{ broker, names }];
+  });
 }
 
 /**

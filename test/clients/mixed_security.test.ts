@@ -2,7 +2,7 @@
  * A node of Millrace and one of Apache Kafka start from the same configs: SASL_SSL between the brokers, certificates
  * between the controllers, and ACLs. Both are voters, so nothing is committed unless they hear each other.
  */
-import { deepEqual, equal, ok } from 'node:assert/strict';
+import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import { createHash, createHmac, pbkdf2Sync, randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -114,6 +114,19 @@ describe('a secured cluster of both kinds', { skip }, () => {
         deepEqual(errorsIn(denied), [ErrorCode.TOPIC_AUTHORIZATION_FAILED]);
         await cluster.node(ids[kind]).line((line) => /denied/i.test(line) && line.includes(`User:${user.name}`));
 
+        using atMillrace = await connect(ids.millrace, admin);
+        using unentitled = await connect(ids.millrace, user);
+        const unknownClass = clusterWide('metric.reporters', 'x');
+        const refused = await ask(atMillrace, 'IncrementalAlterConfigs', unknownClass);
+        match(String(valuesOf(refused['responses'], 'errorMessage')), /Broker 2 \(Apache Kafka\) refuses/);
+        const notAsked = await ask(unentitled, 'IncrementalAlterConfigs', unknownClass);
+        deepEqual(errorsIn(notAsked), [ErrorCode.CLUSTER_AUTHORIZATION_FAILED]);
+        await askWell(
+          atMillrace,
+          'IncrementalAlterConfigs',
+          clusterWide('num.io.threads', kind === 'kafka' ? '9' : '10'),
+        );
+
         await askWell(manager, 'CreateAcls', ownTopics(user));
         await askWell(manager, 'AlterClientQuotas', tinyQuota(user));
         const created = await askWell(client, 'CreateDelegationToken', NEW_TOKEN);
@@ -158,6 +171,7 @@ function securedSettings(stores: string): Record<string, string | number> {
     'listener.name.broker.scram-sha-512.sasl.jaas.config': `org.apache.kafka.common.security.scram.ScramLoginModule required username="broker" password="${PASSWORD}";`,
     'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
     'super.users': 'User:node;User:broker;User:admin',
+    'num.io.threads': 8,
     'delegation.token.secret.key': PASSWORD,
     'transaction.state.log.num.partitions': 2,
     'transaction.state.log.replication.factor': 2,
@@ -204,6 +218,11 @@ function ownTopics({ name }: Login): Struct {
   const resource = { resourceType: Resource.Topic, resourceName: name, resourcePatternType: Pattern.Prefixed };
   const entry = { principal: `User:${name}`, host: '127.0.0.1', operation: Operation.All };
   return { creations: [{ ...resource, ...entry, permissionType: Permission.Allow }] };
+}
+
+function clusterWide(name: string, value: string): Struct {
+  const configs = [{ name, configOperation: 0, value }];
+  return { resources: [{ resourceType: 4, resourceName: '', configs }], validateOnly: false };
 }
 
 function tinyQuota({ name }: Login): Struct {

@@ -1,19 +1,19 @@
 import { deepEqual, equal, match } from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ApiHost } from '../../src/api/host.ts';
-import { checkOwnConfigs } from '../../src/api/own_configs.ts';
-import type { Request } from '../../src/api/request.ts';
 import { storedTopicConfig } from '../../src/config/topic_config.ts';
+import { KafkaConfigChecks } from '../../src/control/requests/kafka_config_checks.ts';
 import { configOperation } from '../../src/controller/config_changes.ts';
 import { configsInDoubt } from '../../src/controller/kafka_brokers.ts';
 import { kafkaTiering, tieringProblem, type KafkaTiering } from '../../src/controller/tiered_topics.ts';
 import { configResourceType } from '../../src/metadata/configs_image.ts';
 import type { MetadataImage } from '../../src/metadata/metadata_image.ts';
-import { ALLOW_ALL } from '../../src/security/authorizer/authorizer.ts';
+import { ALL_RIGHTS } from '../../src/security/authorizer/rights.ts';
+import { plainLinks } from '../client/links.ts';
 import { resolveNode } from '../config/sources.ts';
 import { imageWithColumns } from '../metadata/metadata_fixture.ts';
 
-const { written, topics } = resolveNode('node.id=1');
+const node = resolveNode('node.id=1');
+const { written, topics } = node;
 const features = 'metadata eligible.leader.replicas group kraft share streams transaction'
   .split(' ')
   .map((name) => ({ name: `${name}.version`, minSupportedVersion: 0, maxSupportedVersion: 1 }));
@@ -39,26 +39,27 @@ function clusterWith(broker: typeof KAFKA, stored: Record<string, string> = {}, 
   return image;
 }
 
-/** Returns why node 1 rejects `name=value`, or the removal of `name`. Returns '' if it does not. */
+/** Returns why node 1 rejects `name=value`, or the removal of `name`. Returns '' if it does not. It can ask no broker. */
 function rejection(
   image: MetadataImage,
   change: string,
-  way: 'broker' | 'controller' | 'envelope' = 'broker',
+  way: 'direct' | 'envelope' = 'direct',
   resourceName = '',
 ): string {
   const [name = '', value = null] = change.split('=');
-  const node = { nodeId: 1, written, tlsProblem: () => null, isControllerListener: () => way !== 'broker' };
   const configs = [{ name, value, configOperation: configOperation[value === null ? 'delete' : 'set'] }];
-  const checked = checkOwnConfigs(
+  let message = 'not answered';
+  new KafkaConfigChecks(null as never, node, plainLinks('INTERNAL'), image).single(
     { validateOnly: false, resources: [{ resourceType: configResourceType.broker, resourceName, configs }] },
-    { origin: { listener: 0 }, envelopeId: way === 'envelope' ? 0 : null } as unknown as Request,
-    { authorizer: ALLOW_ALL, image, node } as unknown as ApiHost,
-    (manager, asked) => manager.planIncremental(asked),
+    ({ responses }) => void (message = responses[0]?.errorMessage ?? ''),
+    (_rest, answer) => answer({ responses: [] }),
+    ALL_RIGHTS,
+    way === 'envelope',
   );
-  return checked?.complete({ responses: [] }).responses[0]!.errorMessage ?? '';
+  return message;
 }
 
-test('what only Kafka can check must go through a broker of Kafka, while there is one', () => {
+test('what only Kafka can check is rejected while its brokers cannot be asked', () => {
   for (const change of [
     'metric.reporters=x',
     'remote.log.reader.threads=100',
@@ -72,7 +73,7 @@ test('what only Kafka can check must go through a broker of Kafka, while there i
     'log.cleanup.policy=delete,delete',
   ]) {
     match(rejection(clusterWith(KAFKA), change), /Broker 2 runs Apache Kafka/, change);
-    match(rejection(clusterWith(KAFKA), change, 'controller', '2'), /Broker 2 runs Apache Kafka/, change);
+    match(rejection(clusterWith(KAFKA), change, 'direct', '2'), /Broker 2 runs Apache Kafka/, change);
     equal(rejection(clusterWith(KAFKA), change, 'envelope'), '');
     for (const broker of [OLDER, PRESENT]) equal(rejection(clusterWith(broker), change), '');
   }
@@ -89,19 +90,19 @@ test('usual changes pass beside Kafka, and so does the removal of a config that 
   ]) {
     equal(rejection(image, change), '');
   }
-  equal(rejection(image, 'num.io.threads=9', 'broker', '1'), '');
+  equal(rejection(image, 'num.io.threads=9', 'direct', '1'), '');
 });
 
-test('the size of a pool is removed through Kafka, unless that is down', () => {
+test('the size of a pool can be removed while Kafka cannot be asked', () => {
   const stored = { 'num.io.threads': '32' };
-  match(rejection(clusterWith(KAFKA, stored), 'num.io.threads'), /Apache Kafka/);
+  equal(rejection(clusterWith(KAFKA, stored), 'num.io.threads'), '');
   equal(rejection(clusterWith({ ...KAFKA, fenced: true }, stored), 'num.io.threads'), '');
 });
 
 test('a cluster-wide change must fit the configs that a broker of Kafka has of its own', () => {
   const image = clusterWith(KAFKA, { 'log.local.retention.ms': '9', 'log.cleaner.threads': '2' }, '2');
   match(rejection(image, 'log.retention.ms=5'), /Apache Kafka/);
-  match(rejection(image, 'log.cleaner.dedupe.buffer.size=2000000'), /Broker 2 would refuse/);
+  match(rejection(image, 'log.cleaner.dedupe.buffer.size=2000000'), /Apache Kafka/);
 });
 
 test('stored configs are in doubt when a broker becomes one of Kafka', () => {

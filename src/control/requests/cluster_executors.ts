@@ -9,6 +9,7 @@ import { brokerExecutors } from './broker_executors.ts';
 import type { ClusterMetadata } from '../cluster_metadata.ts';
 import type { ControlPorts } from '../control_ports.ts';
 import type { ControllerLink } from './controller_link.ts';
+import type { KafkaConfigChecks } from './kafka_config_checks.ts';
 import { removeController } from '../quorum/controller_removal.ts';
 import type { MembershipRequests } from '../seeds/members/membership_requests.ts';
 import { partitionExecutors } from './partition_executors.ts';
@@ -41,6 +42,7 @@ export class ClusterExecutors {
     link: ControllerLink,
     members: MembershipRequests,
     brokerApis: BrokerApis,
+    kafkaChecks: KafkaConfigChecks,
   ) {
     const decisions = new RequestDecisions(ports, metadata);
     const quotas = new QuotaRequests(ports, config, memory, decisions);
@@ -56,9 +58,15 @@ export class ClusterExecutors {
       link.executor(Call.CreateTopics, (body, answer, _fail, caller) => topics.create(body, caller, answer), gate),
       link.executor(Call.DeleteTopics, (body, answer, _fail, caller) => topics.delete(body, caller, answer)),
       link.executor(Call.CreatePartitions, (body, answer, _fail, caller) => topics.grow(body, caller, answer)),
-      link.executor(Call.AlterConfigs, (body, answer, _fail, { rights }) => configs.alterWhole(body, rights, answer)),
-      link.executor(Call.IncrementalAlterConfigs, (body, answer, _fail, { rights }) =>
-        configs.alterSingle(body, rights, answer),
+      link.executor(
+        Call.AlterConfigs,
+        (body, answer, _fail, { rights }) => configs.alterWhole(body, rights, answer),
+        kafkaChecks.whole,
+      ),
+      link.executor(
+        Call.IncrementalAlterConfigs,
+        (body, answer, _fail, { rights }) => configs.alterSingle(body, rights, answer),
+        kafkaChecks.single,
       ),
       link.executor(Call.AlterClientQuotas, (body, answer) => quotas.alter(body, answer)),
       link.executor(Call.DescribeQuorum, (body, answer) => answer(quorum.describe(body))),

@@ -8,6 +8,7 @@ import { quorumIdentity } from '../quorum/quorum_requests.ts';
 import { MembershipRequests, type MembershipRequestsOptions } from '../seeds/members/membership_requests.ts';
 import { ClusterExecutors } from './cluster_executors.ts';
 import { ControllerLink } from './controller_link.ts';
+import { KafkaConfigChecks } from './kafka_config_checks.ts';
 
 /** The part of control that executes requests about the cluster, or takes them to the node that can. */
 export interface ControlRequests {
@@ -17,6 +18,7 @@ export interface ControlRequests {
   readonly brokers: BrokerRequests;
   readonly brokerWatch: BrokerWatch;
   readonly brokerApis: BrokerApis;
+  readonly kafkaChecks: KafkaConfigChecks;
   readonly members: MembershipRequests;
 }
 
@@ -81,6 +83,7 @@ export function buildRequests(options: RequestsOptions): ControlRequests {
     stop: options.stop,
   });
   const brokerApis = new BrokerApis(ports, config.nodeId, links, metadata.image.cluster);
+  const kafkaChecks = new KafkaConfigChecks(ports, config, links, metadata.image);
   const identity = quorumIdentity(config, clusterId, quorums);
   const executors = new ClusterExecutors(
     ports,
@@ -93,6 +96,7 @@ export function buildRequests(options: RequestsOptions): ControlRequests {
     link,
     members,
     brokerApis,
+    kafkaChecks,
   );
-  return { executors, link, brokers, brokerWatch, brokerApis, members };
+  return { executors, link, brokers, brokerWatch, brokerApis, kafkaChecks, members };
 }

@@ -63,6 +63,7 @@ export type Gate<Body, Response> = (
   answer: (response: Response) => void,
   proceed: (rest: Body, answer: (response: Response) => void) => void,
   rights: Rights,
+  isForwarded?: boolean,
 ) => void;
 
 /**
@@ -195,7 +196,7 @@ export class ControllerLink {
           this.#attempt(kind, rest, execute, call, caller, attempted),
         );
       if (gate === undefined) route(body, answer);
-      else gate(body, answer, route, rights);
+      else gate(body, answer, route, rights, call.client?.isForwarded);
     };
     return { kind, execute: executeCall };
   }
