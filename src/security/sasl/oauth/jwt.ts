@@ -10,6 +10,9 @@ export interface Jwt {
   readonly hasSignature: boolean;
 }
 
+/** With three bytes for each character, the principal still fits into a string of the protocol. */
+const NAME_LENGTH_MAX = 10_000;
+
 /** Parses the compact form. Returns null for anything else. */
 export function parseJwt(token: string, text: TextCoding): Jwt | null {
   const parts = /^([\w-]+)\.([\w-]+)\.([\w-]*)$/.exec(token);
@@ -43,7 +46,11 @@ export function timeMsOf(claims: JsonObject, name: 'exp' | 'iat' | 'nbf'): numbe
 
 /** Returns why a token with these claims admits nobody now, or null if it does. Scopes are checked apart. */
 export function faultOfClaims(claims: JsonObject, rules: ClaimRules, nowWallMs: number): string | null {
-  if (subjectOf(claims, rules) === null) return `the token has no name in its claim ${rules.subjectClaim}`;
+  const user = subjectOf(claims, rules);
+  if (user === null) return `the token has no name in its claim ${rules.subjectClaim}`;
+  // Such names would change on their way to another thread or node, and get the rights of another user there.
+  if (!user.isWellFormed()) return 'the name in the token has half of a surrogate pair';
+  if (user.length > NAME_LENGTH_MAX) return `the name in the token is longer than ${NAME_LENGTH_MAX} characters`;
   if (rules.issuer !== null && claims['iss'] !== rules.issuer) {
     return 'the issuer of the token is not sasl.oauthbearer.expected.issuer';
   }
