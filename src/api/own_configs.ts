@@ -68,7 +68,9 @@ export function checkOwnConfigs<R extends Resource>(
     rest: { ...body, resources: body.resources.filter((resource) => !refused.has(resource)) },
     complete: ({ responses, ...response }) => {
       let next = 0;
-      return { ...response, responses: body.resources.map((resource) => refused.get(resource) ?? responses[next++]!) };
+      // There can be fewer results than resources: Apache Kafka gives only one for a resource that is named twice.
+      const all = body.resources.flatMap((resource) => refused.get(resource) ?? responses[next++] ?? []);
+      return { ...response, responses: all };
     },
   };
 }

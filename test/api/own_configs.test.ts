@@ -83,3 +83,13 @@ test('a request that repeats this broker is rejected without a check of each rep
   const change: Change = [BROKER, '2', 'background.threads', '60'];
   match(check(false, change, change)!.complete({ responses: [] }).responses[1]!.errorMessage!, /at most once/);
 });
+
+test('a controller of Apache Kafka may give one result for a resource that is named twice', () => {
+  const change: Change = [TOPIC, 'a', 'retention.ms', '1'];
+  const checked = check(false, change, change, [BROKER, '3', 'log.retention.ms', '1']);
+  const result = { resourceType: TOPIC, resourceName: 'a', errorCode: ErrorCode.INVALID_REQUEST, errorMessage: null };
+  deepEqual(
+    checked!.complete({ responses: [result] }).responses.map(({ resourceName }) => resourceName),
+    ['a', '3'],
+  );
+});
