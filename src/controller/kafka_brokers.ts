@@ -10,7 +10,8 @@ import { combinationProblem } from '../config/dynamic_validation.ts';
 import { TOPIC_CONFIGS } from '../config/keys.ts';
 import { findBrokerKey, readListenerKey } from '../config/listener_keys.ts';
 import type { WrittenConfig } from '../config/node_config.ts';
-import { textToStore } from '../config/stored_value.ts';
+import { presentValue } from '../config/present_value.ts';
+import { parseStoredCaps, textToStore } from '../config/stored_value.ts';
 import { InvalidValue, parseConfigValue } from '../config/value.ts';
 import { mayDestroyRecords, type BrokerImage } from '../metadata/cluster_image.ts';
 import { CLUSTER_DEFAULT } from '../metadata/configs_image.ts';
@@ -58,6 +59,43 @@ export function changesInDoubt(
     });
     return names.length === 0 ? [] : [{ broker, names }];
   });
+}
+
+/**
+ * Returns why a broker of Kafka may fail on a changed config at its next start, or null. Its own validation misses this.
+ *
+ * @param former the text that the changed resource has now
+ * @param stored all dynamic configs that the broker has now
+ */
+export function nextStartProblem(
+  { name, text, former }: { readonly name: string; readonly text: string; readonly former: string | undefined },
+  written: readonly WrittenConfig[],
+  stored: DynamicConfigs,
+): string | null {
+  if (name === 'max.connections.per.ip.overrides') {
+    const known = new Set(hostsOf(former ?? ''));
+    const host = hostsOf(text).find((one) => !resolvesEverywhere(one) && !known.has(one));
+    return host === undefined
+      ? null
+      : `its next start fails if it cannot resolve ${host.slice(0, 253)}. Use a plain IP address.`;
+  }
+  const pool = readListenerKey(name)?.base.name ?? name;
+  // Kafka compares a pool with its present size. Until the first change, that is the size in its start file.
+  const isResized = [name, pool].some((one) => stored.cluster.has(one) || stored.node.has(one));
+  if (!THREAD_POOL.test(pool) || !isResized) return null;
+  const atStart = presentValue(pool, written, { cluster: new Map(), node: new Map() });
+  if (typeof atStart !== 'number') return null;
+  // A pool that is beyond the range already can only return in steps.
+  const bounds = [Math.floor(atStart / 2), 2 * atStart, Number(former) || atStart];
+  if (Number(text) >= Math.min(...bounds) && Number(text) <= Math.max(...bounds)) return null;
+  return (
+    `its next start may ignore all dynamic configs if ${pool} is beyond half or double that of the start file, which is ` +
+    `${atStart} on this node. Change it in the start files of all nodes.`
+  );
+}
+
+function hostsOf(limits: string): string[] {
+  return parseStoredCaps(limits, [], []).map(({ address }) => address);
 }
 
 /**

@@ -99,6 +99,32 @@ test('the size of a pool can be removed while Kafka cannot be asked', () => {
   equal(rejection(clusterWith({ ...KAFKA, fenced: true }, stored), 'num.io.threads'), '');
 });
 
+test('a pool stays within the sizes that Kafka takes at its start, or moves toward them', () => {
+  for (const [present, change, why] of [
+    ['16', '32', /next start/],
+    ['4', '2', /next start/],
+    ['16', '12', /cannot ask/],
+    ['64', '32', /cannot ask/],
+  ] as const) {
+    for (const name of ['', '2']) {
+      const image = clusterWith(KAFKA, { 'num.io.threads': present }, name);
+      match(rejection(image, `num.io.threads=${change}`, 'direct', name), why);
+    }
+  }
+  match(rejection(clusterWith(KAFKA), 'num.io.threads=64'), /cannot ask/);
+  match(rejection(clusterWith(KAFKA, { 'num.io.threads': '9' }, '2'), 'num.io.threads=64'), /next start/);
+  const image = clusterWith(KAFKA, { 'num.network.threads': '6' });
+  match(rejection(image, 'listener.name.s.num.network.threads=12'), /next start/);
+});
+
+test('a connection limit gets no new host that Kafka would have to look up at its start', () => {
+  const name = 'max.connections.per.ip.overrides';
+  const image = clusterWith(KAFKA, { [name]: 'old.invalid:5' });
+  for (const host of ['new.invalid', 'fe80::1%x']) match(rejection(image, `${name}=${host}:0`), /next start/);
+  match(rejection(image, `${name}=old.invalid:5,127.0.0.2:0`), /cannot ask/);
+  equal(rejection(image, name), '');
+});
+
 test('a cluster-wide change must fit the configs that a broker of Kafka has of its own', () => {
   const image = clusterWith(KAFKA, { 'log.local.retention.ms': '9', 'log.cleaner.threads': '2' }, '2');
   match(rejection(image, 'log.retention.ms=5'), /Apache Kafka/);

@@ -8,7 +8,7 @@ import { Call } from '../../calls/table.ts';
 import { changedValue } from '../../controller/config_changes.ts';
 import { deniedChange, type ResourceChange, type WholeConfigs } from '../../controller/config_manager.ts';
 import type { ConfigRejection } from '../../controller/config_validation.ts';
-import { changesInDoubt, kafkaBrokers } from '../../controller/kafka_brokers.ts';
+import { changesInDoubt, kafkaBrokers, nextStartProblem } from '../../controller/kafka_brokers.ts';
 import type { BrokerImage } from '../../metadata/cluster_image.ts';
 import { CLUSTER_DEFAULT, configResourceType } from '../../metadata/configs_image.ts';
 import type { MetadataImage } from '../../metadata/metadata_image.ts';
@@ -97,6 +97,17 @@ export class KafkaConfigChecks {
 
   #check(api: Api, resource: WholeConfigs, entries: Entries, checked: Checked): void {
     const doubts = changesInDoubt(this.#image, this.#config.written, resource.resourceName, entries);
+    const { configs } = this.#image;
+    const present = configs.of(configResourceType.broker, resource.resourceName);
+    for (const { broker, names } of doubts) {
+      for (const name of names.filter((one) => entries.has(one))) {
+        const change = { name, text: entries.get(name)!, former: present.get(name) };
+        const problem = nextStartProblem(change, this.#config.written, configs.ofBroker(broker.id));
+        if (problem === null) continue;
+        const message = `Broker ${broker.id} runs Apache Kafka, and ${problem}`;
+        return checked({ errorCode: ErrorCode.INVALID_REQUEST, message });
+      }
+    }
     // A removed config may be what keeps a broker down.
     const setting = doubts.find(({ names }) => names.some((name) => entries.has(name)));
     let rejection = setting === undefined ? null : notAsked(setting.broker);
