@@ -198,3 +198,32 @@ test(
     deepEqual(await readdir(join(dataDirectory, 'node-2')), []);
   },
 );
+
+test('a stored cluster keeps its size when its last directories are removed', limited, async (t) => {
+  const dataDirectory = await mkdtemp(join(tmpdir(), 'millrace-kept-'));
+  t.after(() => rm(dataDirectory, { recursive: true }));
+  const log = join(dataDirectory, 'node-1', '__cluster_metadata-0');
+  await mkdir(log, { recursive: true });
+  const currentVoters = [1, 2, 3].map((voterId) => ({ voterId }));
+  const state = { leaderId: 2, leaderEpoch: 2, votedId: 2, currentVoters, data_version: 0 };
+  await writeFile(join(log, 'quorum-state'), JSON.stringify(state));
+  await rejects(startCluster({ nodes: 2, dataDirectory }), /a cluster of 3 nodes, not 2/);
+});
+
+test('an emptied controller of a stored cluster starts without its vote', limited, async (t) => {
+  const dataDirectory = await mkdtemp(join(tmpdir(), 'millrace-kept-'));
+  t.after(() => rm(dataDirectory, { recursive: true }));
+  const logOf = (id: number): string => join(dataDirectory, `node-${id}`, '__cluster_metadata-0');
+  for (const id of [2, 3]) {
+    await mkdir(logOf(id), { recursive: true });
+    await writeFile(join(logOf(id), '00000000000000000000.log'), '');
+    await writeFile(
+      join(logOf(id), '..', 'meta.properties'),
+      `version=1\nnode.id=${id}\ncluster.id=OneBrokerOneBroker000A\n`,
+    );
+    // The start then ends before there is a leader to copy from.
+    await writeFile(join(logOf(id), 'quorum-state'), 'damaged');
+  }
+  await rejects(startCluster({ nodes: 3, dataDirectory }), /has not started/);
+  match((await readdir(logOf(1))).join(), /millrace-rejoining/);
+});

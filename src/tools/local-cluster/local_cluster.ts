@@ -11,6 +11,7 @@ import { DiskError } from '../../port/disk.ts';
 import { newUuid } from '../../log-dirs/format_directory.ts';
 import { formatNode } from '../../log-dirs/format_node.ts';
 import { readMetaProperties } from '../../log-dirs/meta_properties.ts';
+import { storedVoters, withholdVote } from '../../log-dirs/stored_votes.ts';
 import { Guard } from './guard.ts';
 import { NodeProcess } from './node_process.ts';
 
@@ -99,7 +100,7 @@ export class LocalCluster {
     const isTemporary = options.dataDirectory === null;
     const dataDirectory = options.dataDirectory ?? (await mkdtemp(join(tmpdir(), 'millrace-cluster-')));
     if (isTemporary) resources.defer(() => rm(dataDirectory, { recursive: true, force: true }));
-    else await checkStoredNodes(dataDirectory, options.nodes);
+    else await checkStoredNodes(dataDirectory, options.nodes, machine);
     const guard = new Guard(isTemporary ? dataDirectory : null);
     resources.defer(() => guard.end());
 
@@ -117,8 +118,7 @@ export class LocalCluster {
       planNode(at + 1, ports, voters, join(dataDirectory, `node-${at + 1}`), options, machine),
     );
     checkHttpListeners(plans);
-    await checkMajorityIsStored(plans);
-    const clusterId = format(plans, machine);
+    const clusterId = format(plans, await emptiedControllers(plans), machine);
 
     const logFailure = Promise.withResolvers<never>();
     let isStarted = false;
@@ -302,10 +302,11 @@ function checkHttpListeners(plans: readonly NodePlan[]): void {
 }
 
 /** The start files name the controllers, so a stored cluster keeps its number of nodes. */
-async function checkStoredNodes(dataDirectory: string, nodes: number): Promise<void> {
+async function checkStoredNodes(dataDirectory: string, nodes: number, machine: LocalMachine): Promise<void> {
   const names = await readdir(dataDirectory).catch((): string[] => []);
   // The highest id counts, because a directory may have been removed, and fewer nodes can have other controllers.
-  const stored = Math.max(0, ...names.map((name) => Number(/^node-(\d+)$/.exec(name)?.[1] ?? 0)));
+  const ids = names.map((name) => Number(/^node-(\d+)$/.exec(name)?.[1] ?? 0));
+  const stored = Math.max(0, ...ids, ...storedVoters(machine.format().ports, join(dataDirectory, 'node-1')));
   if (stored === 0 && names.includes('meta.properties')) {
     // That node would take `node-1` for a partition of its own, and set it aside at its next start.
     throw new Error(
@@ -318,14 +319,18 @@ async function checkStoredNodes(dataDirectory: string, nodes: number): Promise<v
   );
 }
 
-/** A majority of empty controllers would elect one of themselves, and serve an empty cluster under the old id. */
-async function checkMajorityIsStored(plans: readonly NodePlan[]): Promise<void> {
+/**
+ * Returns the controllers of a stored cluster that have lost their data. Throws if they are the majority, which would elect
+ * one of themselves, and serve an empty cluster under the old id.
+ */
+async function emptiedControllers(plans: readonly NodePlan[]): Promise<NodePlan[]> {
   const hasRecords = await Promise.all(plans.map(({ config }) => hasMetadata(config.storage.metadataDirectory)));
   const survivor = plans[hasRecords.indexOf(true)];
   const controllers = plans.filter(({ config }) => config.roles.includes('controller'));
   // A controller that is formatted but has no records may just have been stopped during the first election.
   const emptied = controllers.filter(({ dataDirectory }) => !existsSync(join(dataDirectory, 'meta.properties')));
-  if (survivor === undefined || 2 * emptied.length < controllers.length) return;
+  if (survivor === undefined) return [];
+  if (2 * emptied.length < controllers.length) return emptied;
   throw new Error(
     `${survivor.dataDirectory} has the data of a cluster, but the majority of its controllers has none: ` +
       `${emptied.map(({ id }) => `node-${id}`).join(', ')}. Restore their directories, or choose another directory for a new cluster.`,
@@ -338,7 +343,7 @@ async function hasMetadata(directory: string): Promise<boolean> {
 }
 
 /** Formats new directories, and returns the cluster's id. */
-function format(plans: readonly NodePlan[], machine: LocalMachine): string {
+function format(plans: readonly NodePlan[], emptied: readonly NodePlan[], machine: LocalMachine): string {
   const { ports } = machine.format();
   // Any node's directory may have been emptied, also the first.
   const storedIds = plans.flatMap(({ dataDirectory }) => {
@@ -348,8 +353,8 @@ function format(plans: readonly NodePlan[], machine: LocalMachine): string {
     return stored === null || stored instanceof DiskError ? [] : [stored.clusterId];
   });
   const clusterId = storedIds[0] ?? newUuid(ports.entropy);
-  for (const { config } of plans) {
-    const outcome = formatNode(ports, config, {
+  for (const plan of plans) {
+    const outcome = formatNode(ports, plan.config, {
       clusterId,
       ignoreFormatted: true,
       releaseVersion: null,
@@ -360,6 +365,8 @@ function format(plans: readonly NodePlan[], machine: LocalMachine): string {
       initialControllers: null,
     });
     if (typeof outcome === 'string') throw new Error(outcome);
+    const failure = emptied.includes(plan) ? withholdVote(ports, plan.dataDirectory) : null;
+    if (failure !== null) throw new Error(failure.toString());
   }
   return clusterId;
 }
