@@ -75,11 +75,14 @@ export class OwnCondition {
 
   /** Returns why no other node should stop now, in words that follow "node 1". Returns '' if this node is well. */
   ailment(nowMs: number): string {
-    const { memory, metadata } = this.#foundation;
+    const { memory, metadata, membershipGroup } = this.#foundation;
     const { phase } = this;
     if (phase !== 'running') return `is ${phase}`;
     if (this.#isFenced) return 'is fenced';
     if (metadata.isWithdrawn) return 'has a metadata log that hangs';
+    // A leader stays current without its disk, but then it needs one more follower for a majority.
+    const busySinceMs = Math.min(metadata.member.diskBusySinceMs, membershipGroup?.member.diskBusySinceMs ?? Infinity);
+    if (nowMs - busySinceMs > OUT_OF_TOUCH_MS) return 'waits for the disk of its metadata log';
     if (!this.#isInQuorums(nowMs)) return 'has no leader of the quorum, or has not caught up with it';
     const candidate = this.#nextVoter();
     if (candidate !== null) return `waits for node ${candidate} to become a voter`;

@@ -11,10 +11,17 @@ const idsTo = (count: number): number[] => Array.from({ length: count }, (_, ind
 function ailmentOf(
   nodeId: number,
   votersTarget: number,
-  { voters = 3, members = 4, former = 0, seeds = 3, nowMs = 0 } = {},
+  { voters = 3, members = 4, former = 0, seeds = 3, nowMs = 0, diskBusySinceMs = Infinity } = {},
 ): string {
   const files = { kraftVersion: 1, voters: idsTo(voters).map((id) => ({ id })) };
-  const member = { isLed: true, currentMs: 0, consensus: { isCaughtUp: true }, leadership: { leaderId: 1 }, files };
+  const member = {
+    isLed: true,
+    currentMs: 0,
+    diskBusySinceMs,
+    consensus: { isCaughtUp: true },
+    leadership: { leaderId: 1 },
+    files,
+  };
   const nodes = new Map(
     idsTo(members).map((id) => [id, { nodeId: id, isController: true, state: MemberState.ACTIVE }]),
   );
@@ -56,4 +63,9 @@ test('a restart waits for the seeds with which the quorum can spare a voter', ()
 test('a restart waits for a node that seems caught up, but has stopped fetching', () => {
   equal(ailmentOf(2, 3, { nowMs: 4000 }), '');
   match(ailmentOf(2, 3, { nowMs: 4001 }), /has not caught up/);
+});
+
+test('a restart waits for a leader whose sync hangs', () => {
+  equal(ailmentOf(1, 3, { diskBusySinceMs: -4000 }), '');
+  match(ailmentOf(1, 3, { diskBusySinceMs: -4001 }), /waits for the disk/);
 });
