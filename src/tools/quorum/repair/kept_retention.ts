@@ -52,7 +52,9 @@ export function keepingConfigs(source: Survivor, own: Survivor, topic: TopicImag
   const policies = keep('cleanup.policy', sharedPolicies);
   // The limits of a policy that is switched off here matter too, because the operator may switch it on again.
   const [ownPolicies, otherPolicies] = settings('cleanup.policy');
-  if (mayInclude(ownPolicies, 'delete')) {
+  // An earlier run of this command may have emptied the policy.
+  const isSwitchedOff = ownPolicies.includes('');
+  if (isSwitchedOff || mayInclude(ownPolicies, 'delete')) {
     keep('retention.ms', widestRetention);
     // With less compaction the log grows, and a limit on its size would remove the last values of old keys.
     const isCompacted = [...ownPolicies, ...otherPolicies].some((one) => policiesOf(one)?.includes('compact'));
@@ -60,7 +62,7 @@ export function keepingConfigs(source: Survivor, own: Survivor, topic: TopicImag
       found.push({ topic: topic.name, name: 'retention.bytes', value: '-1' });
     } else keep('retention.bytes', widestRetention);
   }
-  if (mayInclude(ownPolicies, 'compact')) {
+  if (isSwitchedOff || mayInclude(ownPolicies, 'compact')) {
     keep('delete.retention.ms', longestDelay);
     keep('min.compaction.lag.ms', longestDelay);
   }

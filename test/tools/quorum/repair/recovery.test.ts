@@ -140,6 +140,7 @@ test('a recovery from another node removes no records that one of the two logs k
       [],
       ['cleanup.policy=', 'retention.ms=-1'],
     ],
+    ['shared', ['topic-0:cleanup.policy=', 'topic-0:retention.ms=-1'], [], ['cleanup.policy=', 'retention.ms=-1']],
     ['shared', bounded, bounded, []],
     [
       'shared',
