@@ -164,7 +164,7 @@ function hasTieredBound(name: string, written: readonly WrittenConfig[], { clust
 }
 
 /** Kafka lets one change at most double or halve a pool, and only the broker knows its present size. */
-const THREAD_POOL = /\.(?:threads|thread\.pool|fetchers)\b/;
+export const THREAD_POOL = /\.(?:threads|thread\.pool|fetchers)\b/;
 
 const FEATURES_OF_OLDER_BUILDS = [
   'metadata',

@@ -93,9 +93,9 @@ test('usual changes pass beside Kafka, and so does the removal of a config that 
   equal(rejection(image, 'num.io.threads=9', 'direct', '1'), '');
 });
 
-test('the size of a pool can be removed while Kafka cannot be asked', () => {
+test('the size of a pool can be removed unchecked only while Kafka is fenced', () => {
   const stored = { 'num.io.threads': '32' };
-  equal(rejection(clusterWith(KAFKA, stored), 'num.io.threads'), '');
+  match(rejection(clusterWith(KAFKA, stored), 'num.io.threads'), /cannot ask/);
   equal(rejection(clusterWith({ ...KAFKA, fenced: true }, stored), 'num.io.threads'), '');
 });
 

@@ -8,7 +8,7 @@ import { Call } from '../../calls/table.ts';
 import { changedValue } from '../../controller/config_changes.ts';
 import { deniedChange, type ResourceChange, type WholeConfigs } from '../../controller/config_manager.ts';
 import type { ConfigRejection } from '../../controller/config_validation.ts';
-import { changesInDoubt, kafkaBrokers, nextStartProblem } from '../../controller/kafka_brokers.ts';
+import { changesInDoubt, kafkaBrokers, nextStartProblem, THREAD_POOL } from '../../controller/kafka_brokers.ts';
 import type { BrokerImage } from '../../metadata/cluster_image.ts';
 import { CLUSTER_DEFAULT, configResourceType } from '../../metadata/configs_image.ts';
 import type { MetadataImage } from '../../metadata/metadata_image.ts';
@@ -108,9 +108,11 @@ export class KafkaConfigChecks {
         return checked({ errorCode: ErrorCode.INVALID_REQUEST, message });
       }
     }
-    // A removed config may be what keeps a broker down.
-    const setting = doubts.find(({ names }) => names.some((name) => entries.has(name)));
-    let rejection = setting === undefined ? null : notAsked(setting.broker);
+    // A removed config may be what keeps a broker down. But a running broker can refuse the former size of a pool.
+    const risk = doubts.find(({ broker, names }) =>
+      names.some((name) => entries.has(name) || (!broker.isFenced && THREAD_POOL.test(name))),
+    );
+    let rejection = risk === undefined ? null : notAsked(risk.broker);
     // Configs reach a broker over the link to controllers. A secret must not take a less protected way.
     const needsTls = this.#links.toControllers.tls !== null && resource.configs.some(mayBeSecret);
     const asked = doubts.flatMap(({ broker: { id, isFenced, endpoints } }) => {
