@@ -92,7 +92,7 @@ async function checkGreeting({ options, address, server, source }: Target): Prom
   if (answer.failure === 'refused') return [failed('protocol', finding, `${toListener}.`)];
   const ownKey = tls === null ? '' : 'ssl.keystore.location here, and ';
   const advice = `Read the broker's log: it serves nobody while its disk hangs. Check ${ownKey}the broker's max.connections.`;
-  return [failed('protocol', finding, `${advice} ${toListener} if this is none.`)];
+  return [failed('protocol', finding, `${advice} ${toListener} if it names another server.`)];
 }
 
 function tlsAdvice(why: string, source: string): string {
