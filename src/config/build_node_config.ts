@@ -113,7 +113,8 @@ export function buildNodeConfig(
     links: set.links,
     quorum,
     membership: {
-      heartbeatIntervalMs: values.number('broker.heartbeat.interval.ms'),
+      // Without a pause, a broker and the controller in the same node would call each other without end.
+      heartbeatIntervalMs: Math.max(1, values.number('broker.heartbeat.interval.ms')),
       sessionTimeoutMs: values.number('broker.session.timeout.ms'),
       registrationTimeoutMs: values.number('initial.broker.registration.timeout.ms'),
       directoryFailureTimeoutMs: values.number('log.dir.failure.timeout.ms'),

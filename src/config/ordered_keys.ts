@@ -38,6 +38,7 @@ const ORDERED_KEYS: readonly (readonly [NumberKey, NumberKey, NumberKey])[] = [
 const OPTIONAL_MINIMUMS: readonly (readonly [NumberKey, number])[] = [
   ['log.roll.ms', 1],
   ['log.roll.jitter.ms', 0],
+  ['internal.metadata.log.segment.bytes', 1],
 ];
 
 /** Keys whose value is the number of a compression codec in record batches. */

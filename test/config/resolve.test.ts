@@ -173,6 +173,7 @@ test('values that do not fit together are refused', () => {
     ['cordoned.log.dirs=/x', /contains \/x, which is not in log\.dir/],
     ['log.cleaner.dedupe.buffer.size=2097152\nlog.cleaner.threads=2', /more than 1 MiB for each/],
     ['early.start.listeners=OTHER', /contains OTHER, which is not in listeners/],
+    ['internal.metadata.log.segment.bytes=0', /segment\.bytes = 0 .* must be at least 1/],
     ['log.roll.ms=0', /log\.roll\.ms = 0 .* must be at least 1/],
     ['log.roll.jitter.ms=-1', /log\.roll\.jitter\.ms = -1 .* must be at least 0/],
     ['offsets.topic.compression.codec=9', /must be 0 \(none\), 1 \(gzip\)/],
@@ -428,4 +429,8 @@ test('a misspelled key behind the prefix of a listener gets a suggestion', () =>
   ]) {
     equal(resolveFile(`${prefix}${written}=x`).warnings[0]!.split('; ').at(-1), `did you mean ${prefix}${meant}?`);
   }
+});
+
+test('heartbeats of a broker always have a pause between them', () => {
+  equal(resolveNode('broker.heartbeat.interval.ms=0').membership.heartbeatIntervalMs, 1);
 });
