@@ -73,6 +73,7 @@ export class QuorumMember implements QuorumRequests {
   #hasNewStart = true;
   #currentMs = -Infinity;
   #diskBusySinceMs = Infinity;
+  #lastSyncedOffset = -1;
   #nextCheckpointMs: number;
   readonly #bootstrapNodes: readonly number[];
   /**
@@ -175,12 +176,15 @@ export class QuorumMember implements QuorumRequests {
     return this.isSoleVoter && !this.#hasNewStart ? this.#options.ports.clock.monotonicMs() : this.#currentMs;
   }
 
-  /** Since when consensus has been waiting for the disk without a break, or Infinity. */
+  /** Since when consensus has been waiting for the disk without progress, or Infinity. */
   get diskBusySinceMs(): number {
     return this.#diskBusySinceMs;
   }
 
   #watchDisk(nowMs: number): void {
+    // A leader appends while it syncs, so a disk that is only slow may never be idle.
+    if (this.files.syncedOffset !== this.#lastSyncedOffset) this.#diskBusySinceMs = Infinity;
+    this.#lastSyncedOffset = this.files.syncedOffset;
     this.#diskBusySinceMs = this.driver.waitsForDisk ? Math.min(this.#diskBusySinceMs, nowMs) : Infinity;
   }
 

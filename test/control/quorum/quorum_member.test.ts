@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { NodeRole } from '../../../src/config/node_config.ts';
 import type { ClusterMetadata } from '../../../src/control/cluster_metadata.ts';
 import type { QuorumMember } from '../../../src/control/quorum/quorum_member.ts';
+import { bootstrapRecords } from '../../../src/log-dirs/format_facts.ts';
 import { BareController } from '../../simulation/bare_controller.ts';
 import { ClusterNodes } from '../../simulation/cluster_nodes.ts';
 import { Internet, steadyNetwork } from '../../simulation/ports/internet.ts';
@@ -236,4 +237,26 @@ test('a voter that was removed is not named as missing', () => {
   lost!.kill();
   controllers.wait(10_000);
   assert.deepEqual(member.describeMissing(0).match(/node \d/g), [`node ${id}`]);
+});
+
+test('the wait for the disk begins anew with each sync of a busy leader, and grows while one hangs', () => {
+  const controllers = new Controllers(1, 3, 0);
+  for (const node of controllers.nodes.all) node.start();
+  controllers.voters();
+  const leader = controllers.nodes.all.find((node) => controllers.memberOf(node).leadership.isLeader)!;
+  const member = controllers.memberOf(leader);
+  const countWaits = (milliseconds: number): number => {
+    const effect = { kind: 'stall', milliseconds } as const;
+    leader.disk.faults.arm({ operations: ['sync'], path: '__cluster_metadata-0/0', times: 4, effect });
+    const beginnings = new Set<number>();
+    for (let change = 0; change < 10; change++) {
+      assert.equal(member.driver.append(bootstrapRecords()), null);
+      controllers.wait(500);
+      beginnings.add(member.diskBusySinceMs);
+    }
+    controllers.wait(5000);
+    return beginnings.size;
+  };
+  assert.equal(countWaits(1500), 4);
+  assert.equal(countWaits(MINUTE_MS), 1);
 });
