@@ -12,6 +12,7 @@ import { kafkaTiering } from '../controller/tiered_topics.ts';
 import { CLUSTER_DEFAULT, configResourceType } from '../metadata/configs_image.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import { Rights } from '../security/authorizer/rights.ts';
+import { BROKER_LOGGER } from './32_describe_configs.ts';
 import type { CheckedHere } from './forwarded_call.ts';
 import type { ApiHost } from './host.ts';
 import type { Request } from './request.ts';
@@ -53,6 +54,9 @@ export function checkOwnConfigs<R extends Resource>(
   const checked: R[] = [];
   for (const resource of body.resources) {
     const { resourceType, resourceName } = resource;
+    // A controller of Apache Kafka sends no response to AlterConfigs if two resources of unknown types share a name.
+    // All forwarded requests would wait behind it.
+    if (!KNOWN_TYPES.has(resourceType)) checked.push(resource);
     if (resourceType !== configResourceType.broker) continue;
     if (isAtController || !/^\d{1,10}$/.test(resourceName)) {
       if (ofKafka.includes(resourceName)) checked.push(resource);
@@ -83,7 +87,7 @@ function ofOtherBroker({ resourceType, resourceName }: Resource, nodeId: number,
   return { resourceType, resourceName, errorCode, errorMessage: message };
 }
 
-/** Returns a manager that knows the start file of this node. It is used only for the configs of brokers. */
+/** Returns a manager that knows the start file of this node. It is used only for brokers and unknown types. */
 function configsOf({ image, node }: ApiHost, rights: Rights): ConfigManager {
   const { nodeId, written } = node;
   return new ConfigManager({
@@ -106,3 +110,5 @@ function configsOf({ image, node }: ApiHost, rights: Rights): ConfigManager {
     eligibleReplicas: { clear: () => [] },
   });
 }
+
+const KNOWN_TYPES: ReadonlySet<number> = new Set([...Object.values(configResourceType), BROKER_LOGGER]);

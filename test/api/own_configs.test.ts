@@ -93,3 +93,15 @@ test('a controller of Apache Kafka may give one result for a resource that is na
     ['a', '3'],
   );
 });
+
+test('resources of unknown types do not reach the controller', () => {
+  const checked = check(false, ...[99, 98, 0, 0, TOPIC].map((type): Change => [type, 'a', 'retention.ms', '1']));
+  deepEqual(
+    checked!.rest.resources.map(({ resourceType }) => resourceType),
+    [TOPIC],
+  );
+  deepEqual(
+    checked!.complete({ responses: [] }).responses.map(({ errorCode }) => errorCode),
+    Array(4).fill(ErrorCode.INVALID_REQUEST),
+  );
+});
