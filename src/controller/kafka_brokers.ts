@@ -62,16 +62,33 @@ export function changesInDoubt(
 }
 
 /**
+ * Whether one broker of Kafka can validate a change for another. A broker's own config can hide a cluster-wide value from its
+ * validation, or conflict with it. Throttles and configs without a cluster-wide value do neither.
+ */
+export function judgeAlike(one: DynamicConfigs, other: DynamicConfigs): boolean {
+  return [...one.node.keys(), ...other.node.keys()].every((name) => {
+    const key = readListenerKey(name)?.base ?? findBrokerKey(name);
+    return (
+      one.node.get(name) === other.node.get(name) ||
+      key?.updateMode === 'per-broker' ||
+      name.endsWith('.throttled.rate')
+    );
+  });
+}
+
+/**
  * Returns why a broker of Kafka may fail on a changed config at its next start, or null. Its own validation misses this.
  *
- * @param former the text that the changed resource has now
  * @param stored all dynamic configs that the broker has now
  */
 export function nextStartProblem(
-  { name, text, former }: { readonly name: string; readonly text: string; readonly former: string | undefined },
+  { resourceName, name, text }: { readonly resourceName: string; readonly name: string; readonly text: string },
   written: readonly WrittenConfig[],
   stored: DynamicConfigs,
 ): string | null {
+  const [layer, otherLayer] =
+    resourceName === CLUSTER_DEFAULT ? [stored.cluster, stored.node] : [stored.node, stored.cluster];
+  const former = layer.get(name);
   if (name === 'max.connections.per.ip.overrides') {
     const known = new Set(hostsOf(former ?? ''));
     const host = hostsOf(text).find((one) => !resolvesEverywhere(one) && !known.has(one));
@@ -85,9 +102,20 @@ export function nextStartProblem(
   if (!THREAD_POOL.test(pool) || !isResized) return null;
   const atStart = presentValue(pool, written, { cluster: new Map(), node: new Map() });
   if (typeof atStart !== 'number') return null;
-  // A pool that is beyond the range already can only return in steps.
-  const bounds = [Math.floor(atStart / 2), 2 * atStart, Number(former) || atStart];
-  if (Number(text) >= Math.min(...bounds) && Number(text) <= Math.max(...bounds)) return null;
+  const isWithin = (least: number, most: number): boolean => {
+    // A pool that is beyond the range already can only return in steps.
+    const bounds = [least, most, Number(former) || most];
+    return Number(text) >= Math.min(...bounds) && Number(text) <= Math.max(...bounds);
+  };
+  // A start applies the cluster-wide size and the broker's own as two changes.
+  const other = Number(otherLayer.get(name) ?? otherLayer.get(pool));
+  if (other > 0 && !isWithin(other / 2, 2 * other)) {
+    return (
+      `its next start may ignore later dynamic configs if its own ${pool} is beyond half or double the cluster-wide one. ` +
+      `Choose a size closer to ${other}, or remove the broker's own.`
+    );
+  }
+  if (isWithin(Math.floor(atStart / 2), 2 * atStart)) return null;
   return (
     `its next start may ignore all dynamic configs if ${pool} is beyond half or double that of the start file, which is ` +
     `${atStart} on this node. Change it in the start files of all nodes.`

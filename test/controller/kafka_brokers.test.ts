@@ -7,10 +7,20 @@ import { configsInDoubt } from '../../src/controller/kafka_brokers.ts';
 import { kafkaTiering, tieringProblem, type KafkaTiering } from '../../src/controller/tiered_topics.ts';
 import { configResourceType } from '../../src/metadata/configs_image.ts';
 import type { MetadataImage } from '../../src/metadata/metadata_image.ts';
+import { ApiKey } from '../../src/protocol/api_keys.ts';
+import { codecOf } from '../../src/protocol/codec.ts';
+import { incrementalAlterConfigsResponse } from '../../src/protocol/schema/44_incremental_alter_configs.ts';
 import { ALL_RIGHTS } from '../../src/security/authorizer/rights.ts';
+import { FakeNode, type OtherApi } from '../client/fake_node.ts';
 import { plainLinks } from '../client/links.ts';
 import { resolveNode } from '../config/sources.ts';
 import { imageWithColumns } from '../metadata/metadata_fixture.ts';
+import { Internet } from '../simulation/ports/internet.ts';
+import { SimClock, WallTime } from '../simulation/ports/sim_clock.ts';
+import { simKernels } from '../simulation/ports/sim_kernels.ts';
+import { SimNetwork } from '../simulation/ports/sim_network.ts';
+import { SimThread } from '../simulation/ports/sim_thread.ts';
+import { World } from '../simulation/ports/world.ts';
 
 const node = resolveNode('node.id=1');
 const { written, topics } = node;
@@ -23,10 +33,21 @@ const KAFKA = { ...OLDER, features: features.toReversed() };
 
 function clusterWith(broker: typeof KAFKA, stored: Record<string, string> = {}, resourceName = ''): MetadataImage {
   const { image } = imageWithColumns();
+  register(image, broker, stored, resourceName);
+  return image;
+}
+
+function register(
+  image: MetadataImage,
+  broker: typeof KAFKA,
+  stored: Record<string, string>,
+  resourceName: string,
+  port?: number,
+): void {
   image.cluster.registerBroker({
     ...broker,
     brokerEpoch: 1,
-    endPoints: [],
+    endPoints: port === undefined ? [] : [{ name: 'INTERNAL', host: 'kafka', port, securityProtocol: 0 }],
     rack: null,
     inControlledShutdown: false,
     isMigratingZkBroker: false,
@@ -36,27 +57,42 @@ function clusterWith(broker: typeof KAFKA, stored: Record<string, string> = {}, 
   for (const [name, text] of Object.entries(stored)) {
     image.configs.set(configResourceType.broker, resourceName, name, text);
   }
-  return image;
 }
 
-/** Returns why node 1 rejects `name=value`, or the removal of `name`. Returns '' if it does not. It can ask no broker. */
+/** Returns why node 1 rejects `name=value`, or the removal of `name`. Returns '' if it does not. By default it can ask no broker. */
 function rejection(
   image: MetadataImage,
   change: string,
   way: 'direct' | 'envelope' = 'direct',
   resourceName = '',
+  kafka?: ReturnType<typeof agreeingKafka>,
 ): string {
   const [name = '', value = null] = change.split('=');
   const configs = [{ name, value, configOperation: configOperation[value === null ? 'delete' : 'set'] }];
   let message = 'not answered';
-  new KafkaConfigChecks(null as never, node, plainLinks('INTERNAL'), image).single(
+  new KafkaConfigChecks(kafka?.ports as never, node, plainLinks('INTERNAL'), image).single(
     { validateOnly: false, resources: [{ resourceType: configResourceType.broker, resourceName, configs }] },
     ({ responses }) => void (message = responses[0]?.errorMessage ?? ''),
     (_rest, answer) => answer({ responses: [] }),
     ALL_RIGHTS,
     way === 'envelope',
   );
+  kafka?.world.runFor(1000);
   return message;
+}
+
+/** Starts a broker at kafka:9092 that accepts every change. */
+function agreeingKafka() {
+  const world = new World(1);
+  const internet = new Internet(world, {});
+  const thread = new SimThread(world, 'control');
+  const responses = [{ errorCode: 0, errorMessage: null, resourceType: configResourceType.broker, resourceName: '' }];
+  const received: OtherApi['received'] = (_body, version, respond) =>
+    respond((writer) => codecOf(incrementalAlterConfigsResponse).encode(writer, version, { responses }));
+  const others = new Map([[ApiKey.IncrementalAlterConfigs, { minVersion: 0, maxVersion: 1, received }]]);
+  new FakeNode(new SimNetwork(internet.host('kafka'), thread), 9092, { versions: null, fetched: () => {}, others });
+  const network = new SimNetwork(internet.host('here'), thread);
+  return { world, ports: { network, clock: new SimClock(thread, new WallTime(world), 0), kernels: simKernels } };
 }
 
 test('what only Kafka can check is rejected while its brokers cannot be asked', () => {
@@ -115,6 +151,31 @@ test('a pool stays within the sizes that Kafka takes at its start, or moves towa
   match(rejection(clusterWith(KAFKA, { 'num.io.threads': '9' }, '2'), 'num.io.threads=64'), /next start/);
   const image = clusterWith(KAFKA, { 'num.network.threads': '6' });
   match(rejection(image, 'listener.name.s.num.network.threads=12'), /next start/);
+});
+
+test('a broker’s own size of a pool stays within half or double the cluster-wide one', () => {
+  for (const [storedFor, changedFor] of [
+    ['2', ''],
+    ['', '2'],
+  ]) {
+    const image = clusterWith(KAFKA, { 'num.io.threads': '16' }, storedFor);
+    match(rejection(image, 'num.io.threads=7', 'direct', changedFor), /closer to 16/);
+    match(rejection(image, 'num.io.threads=8', 'direct', changedFor), /cannot ask/);
+  }
+});
+
+test('a broker validates for a fenced one only if their own configs are alike', () => {
+  for (const [ofRunning, ofFenced, why] of [
+    [{}, {}, /^$/],
+    [{ 'leader.replication.throttled.rate': '1' }, { 'listener.name.s.ssl.keystore.location': '/a' }, /^$/],
+    [{ 'metric.reporters': 'a' }, { 'metric.reporters': 'a' }, /^$/],
+    [{ 'metric.reporters': 'a' }, {}, /Broker 2 .* cannot ask/],
+    [{}, { 'log.local.retention.ms': '9' }, /Broker 2 .* cannot ask/],
+  ] as const) {
+    const image = clusterWith({ ...KAFKA, fenced: true }, ofFenced, '2');
+    register(image, { ...KAFKA, brokerId: 3 }, ofRunning, '3', 9092);
+    match(rejection(image, 'metric.reporters=x', 'direct', '', agreeingKafka()), why);
+  }
 });
 
 test('a connection limit gets no new host that Kafka would have to look up at its start', () => {

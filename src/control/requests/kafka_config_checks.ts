@@ -8,7 +8,13 @@ import { Call } from '../../calls/table.ts';
 import { changedValue } from '../../controller/config_changes.ts';
 import { deniedChange, type ResourceChange, type WholeConfigs } from '../../controller/config_manager.ts';
 import type { ConfigRejection } from '../../controller/config_validation.ts';
-import { changesInDoubt, kafkaBrokers, nextStartProblem, THREAD_POOL } from '../../controller/kafka_brokers.ts';
+import {
+  changesInDoubt,
+  judgeAlike,
+  kafkaBrokers,
+  nextStartProblem,
+  THREAD_POOL,
+} from '../../controller/kafka_brokers.ts';
 import type { BrokerImage } from '../../metadata/cluster_image.ts';
 import { CLUSTER_DEFAULT, configResourceType } from '../../metadata/configs_image.ts';
 import type { MetadataImage } from '../../metadata/metadata_image.ts';
@@ -98,10 +104,9 @@ export class KafkaConfigChecks {
   #check(api: Api, resource: WholeConfigs, entries: Entries, checked: Checked): void {
     const doubts = changesInDoubt(this.#image, this.#config.written, resource.resourceName, entries);
     const { configs } = this.#image;
-    const present = configs.of(configResourceType.broker, resource.resourceName);
     for (const { broker, names } of doubts) {
       for (const name of names.filter((one) => entries.has(one))) {
-        const change = { name, text: entries.get(name)!, former: present.get(name) };
+        const change = { resourceName: resource.resourceName, name, text: entries.get(name)! };
         const problem = nextStartProblem(change, this.#config.written, configs.ofBroker(broker.id));
         if (problem === null) continue;
         const message = `Broker ${broker.id} runs Apache Kafka, and ${problem}`;
@@ -109,17 +114,17 @@ export class KafkaConfigChecks {
       }
     }
     // A removed config may be what keeps a broker down. But a running broker can refuse the former size of a pool.
-    const risk = doubts.find(({ broker, names }) =>
+    let risks = doubts.filter(({ broker, names }) =>
       names.some((name) => entries.has(name) || (!broker.isFenced && THREAD_POOL.test(name))),
     );
-    let rejection = risk === undefined ? null : notAsked(risk.broker);
+    const rejection = (): ConfigRejection | null => (risks[0] === undefined ? null : notAsked(risks[0].broker));
     // Configs reach a broker over the link to controllers. A secret must not take a less protected way.
     const needsTls = this.#links.toControllers.tls !== null && resource.configs.some(mayBeSecret);
     const asked = doubts.flatMap(({ broker: { id, isFenced, endpoints } }) => {
       const route = isFenced ? null : routeToBroker(this.#links, endpoints);
       return route === null || (needsTls && route.link.tls === null) ? [] : [{ id, route }];
     });
-    if (asked.length === 0) return checked(rejection);
+    if (asked.length === 0) return checked(rejection());
 
     const limits = { link: this.#links.toBrokers, requestTimeoutMs: RESPONSE_MS_MAX };
     const peers = controlClient(this.#ports, this.#config.nodeId, limits);
@@ -132,7 +137,7 @@ export class KafkaConfigChecks {
       cancel();
       checked(outcome);
     };
-    const timer = this.#ports.clock.schedule(RESPONSE_MS_MAX, () => end(rejection));
+    const timer = this.#ports.clock.schedule(RESPONSE_MS_MAX, () => end(rejection()));
     this.#cancels.add(cancel);
     let unanswered = asked.length;
     for (const { id, route } of asked) {
@@ -141,9 +146,9 @@ export class KafkaConfigChecks {
         const result = 'failure' in outcome ? undefined : outcome.response.responses[0];
         if (result !== undefined && !NO_VERDICT.has(result.errorCode)) {
           if (result.errorCode !== ErrorCode.NONE) return end(refusedBy(id, result.errorCode, result.errorMessage));
-          rejection = null;
+          risks = risks.filter(({ broker }) => !judgeAlike(configs.ofBroker(id), configs.ofBroker(broker.id)));
         }
-        if (--unanswered === 0) end(rejection);
+        if (--unanswered === 0) end(rejection());
       });
     }
   }
