@@ -19,6 +19,8 @@ export function localNameOf(
 ): string | null {
   const [, primary, instance, realm] = PRINCIPAL.exec(principal) ?? [];
   if (primary === undefined || realm === undefined) return null;
+  // Decoding turns all bytes that are not UTF-8 into this character, so different principals would get one name.
+  if (principal.includes('\ufffd')) return null;
   const name = instance === undefined ? [realm, primary] : [realm, primary, instance];
   for (const rule of rules) {
     const user = rule(name, defaultRealm);

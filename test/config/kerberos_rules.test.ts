@@ -7,6 +7,8 @@ test('the first rule that applies names the user', () => {
     ['DEFAULT', 'alice@HOME', 'alice'],
     ['DEFAULT', 'kafka/host@HOME', 'kafka'],
     ['DEFAULT', 'alice@AWAY', null],
+    ['DEFAULT', 'müller@HOME', 'müller'],
+    ['DEFAULT', Buffer.from('müller@HOME', 'latin1').toString(), null],
     ['DEFAULT', 'a/b/c@HOME', null],
     ['DEFAULT', 'admin\\/x@HOME', null],
     ['DEFAULT', 'admin\\@HOME@AWAY', null],

@@ -84,6 +84,7 @@ test('forged, expired and confused tokens are refused', async () => {
     [key.token({ sub: ' ' }), /no name/],
     [key.token({ sub: ['admin'] }), /no name/],
     [key.token({ sub: 'alice\ud800' }), /surrogate/],
+    [key.token({ sub: Buffer.from('müller', 'latin1').toString() }), /UTF-8/],
     [key.token({ sub: '€'.repeat(10_001) }), /longer than 10000/],
     [`${header}.${encodePart([])}.${signature}`, /no JSON Web Token/],
     [key.token({}, { crit: ['b64'], b64: false }), /no JSON Web Token/],
