@@ -1,3 +1,4 @@
+import { LEASE_MS } from '../metadata/published_offset.ts';
 import type { QuorumMember } from './quorum/quorum_member.ts';
 
 /**
@@ -28,6 +29,3 @@ export class MetadataLease {
     if (currentMs >= this.#renewableFromMs) this.#endMs = currentMs + LEASE_MS;
   }
 }
-
-/** Outlasts an election. */
-const LEASE_MS = 5000;

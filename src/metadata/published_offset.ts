@@ -222,3 +222,6 @@ export class PublishedOffset {
     Atomics.store(this.#words, versionAt, version);
   }
 }
+
+/** How long a lease lasts after the node was last current. It outlasts an election. */
+export const LEASE_MS = 5000;

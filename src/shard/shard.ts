@@ -41,6 +41,7 @@ import { ThreadMemory } from '../shared-memory/thread_memory.ts';
 import { fitsIntoHeap } from './heap_check.ts';
 import type { AppendRouter, RemoteAppends } from './append_routing.ts';
 import type { Dispatcher } from './dispatch.ts';
+import { LeaseCheck } from './lease_check.ts';
 import { buildNetwork, type NetworkHost, type ShardNetwork } from './network/shard_network.ts';
 import { nodeView } from './node_view.ts';
 import type { LeaderAppends } from './replicas/leader_appends.ts';
@@ -177,7 +178,8 @@ export class Shard implements ChannelHandler {
       timer,
       ...waking,
     };
-    const isMetadataFresh = (): boolean => clock.monotonicMs() < publishedOffset.leaseEndMs && isMetadataCurrent();
+    const lease = new LeaseCheck(clock, config.quorum.fetchTimeoutMs);
+    const isMetadataFresh = (): boolean => lease.holds(publishedOffset.leaseEndMs) && isMetadataCurrent();
     const ofReplicas = { ...common, incarnationId, recoveryPoints, isMetadataFresh };
     this.#replicas = buildReplicas(ofReplicas, this.#replicasHost(link, boot));
     const meters = meterContext(ports, config, memory);
