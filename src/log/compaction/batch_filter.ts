@@ -62,8 +62,9 @@ export class BatchFilter {
   readonly #choice: RecordChoice;
   readonly #transactions: TransactionFates;
   readonly #lastProducerBatches = new Map<ProducerId, LastProducerBatch>();
-  readonly #findLastExpired: () => number;
+  readonly #findLastExpired: (isMarker: boolean) => number;
   #lastExpired: number | null = null;
+  #lastExpiredMarker: number | null = null;
   readonly #records: UnpackedRecords;
   readonly #marker = new TransactionMarker();
   /** Records of a compressed batch before they are compressed. */
@@ -86,7 +87,7 @@ export class BatchFilter {
     choice: RecordChoice,
     transactions: TransactionFates,
     lastProducerBatches: readonly LastProducerBatch[],
-    findLastExpired: () => number,
+    findLastExpired: (isMarker: boolean) => number,
     limits: UnpackingLimits,
   ) {
     this.#kernels = kernels;
@@ -114,6 +115,7 @@ export class BatchFilter {
       return 'same';
     }
     const mayGoNow = isOver && (!isMarker || this.#isPastHorizon(view, at));
+    if (mayGoNow && isMarker && this.#isLastExpired(view, at)) return this.#keepAsExpired(bytes, view, at);
     if (mayGoNow || recordCountOf(view, at) === 0) {
       const fate = this.#empty(view, at);
       if (fate !== 'same') this.#choice.countRemoved(recordCountOf(view, at));
@@ -132,7 +134,23 @@ export class BatchFilter {
     if (left === 0) return this.#empty(view, at);
     const getsHorizon = this.#getsHorizon(view, at, isMarker);
     if (left === this.#count && !getsHorizon) return 'same';
-    this.#rewrite(bytes, view, at, left, getsHorizon);
+    const { nowMs, deleteRetentionMs } = this.#choice;
+    this.#rewrite(bytes, view, at, left, getsHorizon ? Math.min(nowMs + deleteRetentionMs, TIME_MAX) : NO_TIMESTAMP);
+    return 'changed';
+  }
+
+  /**
+   * Keeps the last expired marker, with a horizon that has passed on every clock. Otherwise a replica whose clock is behind
+   * would not notice that earlier markers are gone, and would end its open transactions with the wrong ones.
+   */
+  #keepAsExpired(bytes: Uint8Array, view: DataView, at: number): BatchFate {
+    if (recordCountOf(view, at) === 0 || batchIsPastHorizon(view, at, 0)) return 'same';
+    const walker = this.#records.open(bytes, view, at);
+    if (typeof walker === 'string') return this.#damaged(walker);
+    const left = this.#choose(walker, true, true);
+    if (walker.failed) return this.#damaged(problemOf(walker));
+    if (!this.#areTimestampsExact) return 'same';
+    this.#rewrite(bytes, view, at, left, 0);
     return 'changed';
   }
 
@@ -225,8 +243,10 @@ export class BatchFilter {
 
   #isLastExpired(view: DataView, at: number): boolean {
     if (!batchIsPastHorizon(view, at, this.#choice.nowMs)) return false;
-    this.#lastExpired ??= this.#findLastExpired();
-    return lastOffsetOf(view, at) >= this.#lastExpired;
+    const last = isControl(view, at)
+      ? (this.#lastExpiredMarker ??= this.#findLastExpired(true))
+      : (this.#lastExpired ??= this.#findLastExpired(false));
+    return lastOffsetOf(view, at) >= last;
   }
 
   #isLastProducerBatch(view: DataView, at: number): boolean {
@@ -236,10 +256,9 @@ export class BatchFilter {
     return isControl(view, at) && producerEpochOf(view, at) === last.epoch;
   }
 
-  /** Writes a new batch with the records that stay. */
-  #rewrite(bytes: Uint8Array, view: DataView, at: number, left: number, getsHorizon: boolean): void {
-    const { nowMs, deleteRetentionMs } = this.#choice;
-    const horizon = getsHorizon ? Math.min(nowMs + deleteRetentionMs, TIME_MAX) : NO_TIMESTAMP;
+  /** Writes a new batch with the records that stay. A `horizon` of -1 leaves the delete horizon as it is. */
+  #rewrite(bytes: Uint8Array, view: DataView, at: number, left: number, horizon: number): void {
+    const getsHorizon = horizon !== NO_TIMESTAMP;
     const codec = codecOf(view, at);
     const output = this.output.clear();
     this.#putHeader(view, at, attributesOf(view, at) | (getsHorizon ? DELETE_HORIZON_BIT : 0));

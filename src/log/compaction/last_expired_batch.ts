@@ -1,4 +1,5 @@
 import { DiskError, type Disk } from '../../port/disk.ts';
+import { isControl } from '../../protocol/record_batch.ts';
 import { batchIsPastHorizon, batchLastOffset } from '../batch_header.ts';
 import { segmentPath } from '../segment_names.ts';
 import type { BatchReader } from './batch_reader.ts';
@@ -9,6 +10,8 @@ import type { SourceSegment } from './segment_groups.ts';
  * read. Blocks.
  *
  * Compaction keeps that batch, at least its header. It shows a follower that tombstones and markers up to here may be gone.
+ *
+ * @param isMarker whether the batch must be a transaction marker
  */
 export function lastExpiredBatch(
   disk: Disk,
@@ -16,6 +19,7 @@ export function lastExpiredBatch(
   directory: string,
   segments: readonly SourceSegment[],
   nowMs: number,
+  isMarker: boolean,
 ): number {
   for (const segment of segments.toReversed()) {
     const file = disk.open(segmentPath(directory, segment.baseOffset, '.log'), 'read');
@@ -23,7 +27,8 @@ export function lastExpiredBatch(
     let last = -1;
     reader.begin(file, segment, false);
     while (reader.next()) {
-      if (batchIsPastHorizon(reader.view, reader.at, nowMs)) last = batchLastOffset(reader.view, reader.at);
+      const { view, at } = reader;
+      if (batchIsPastHorizon(view, at, nowMs) && (!isMarker || isControl(view, at))) last = batchLastOffset(view, at);
     }
     file.close();
     if (reader.failure !== null) return -1;

@@ -157,7 +157,8 @@ class CompactionRun {
       deleteRetentionMs,
       keepsDeletions,
     );
-    const lastExpired = (): number => lastExpiredBatch(disk, this.#newReader(), directory, compared, choice.nowMs);
+    const lastExpired = (isMarker: boolean): number =>
+      lastExpiredBatch(disk, this.#newReader(), directory, compared, choice.nowMs, isMarker);
     const filter = new BatchFilter(kernels, codecs, choice, transactions, lastProducerBatches, lastExpired, unpacking);
     const spaceBytes = this.#spaceBytes();
     for (const group of groupSegments(compared, this.#compaction.limits)) {

@@ -60,7 +60,9 @@ export class CompactionModel {
     const compactedEnd = run.bases.find((base) => base >= cleanedTo) ?? endOffset;
     const compacted = this.batches.filter(({ lastOffset }) => lastOffset < compactedEnd);
     const lastCompacted = compacted.at(-1);
-    const lastExpired = compacted.findLast(({ horizonMs }) => horizonMs >= 0 && horizonMs <= run.nowMs);
+    const expired = compacted.filter(({ horizonMs }) => horizonMs >= 0 && horizonMs <= run.nowMs);
+    const lastExpired = expired.at(-1);
+    const lastExpiredMarker = expired.findLast(({ isMarker }) => isMarker);
     const left = new Set(this.batches.filter((batch) => !batch.isMarker).map((batch) => batch.transaction));
     this.batches = this.batches.filter((batch) => {
       if (!compacted.includes(batch)) return true;
@@ -68,7 +70,8 @@ export class CompactionModel {
       const isNeeded = batch === lastCompacted || batch === lastExpired || batch === this.#lastOf(batch.producerId);
       if (batch.isMarker) {
         if (left.has(batch.transaction)) return true;
-        if (isPastHorizon) return isNeeded;
+        if (batch === lastExpiredMarker) batch.horizonMs = 0;
+        if (isPastHorizon) return isNeeded || batch === lastExpiredMarker;
         if (batch.horizonMs < 0) batch.horizonMs = run.nowMs + run.deleteRetentionMs;
         return true;
       }

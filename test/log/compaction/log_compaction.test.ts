@@ -264,6 +264,29 @@ test('a reader gets to the end of a log whose last batch is a transaction marker
   }
 });
 
+test('the last expired marker stays, with a delete horizon that has passed on every clock', () => {
+  const machine = new LogMachine(1);
+  const log = machine.open(config);
+  const marker = { producerId: 7, transaction: { isAborted: true }, isMarker: true };
+  for (const [offset, kind] of [marker, marker, {}].entries()) {
+    const records = [{ offset, key: 'a', value: null, timestamp: machine.clock.wallMs() }];
+    append(machine, log, [
+      encodeModelBatch({ ...plainBatch, ...kind, baseOffset: offset, lastOffset: offset, records }),
+    ]);
+  }
+  assert.equal(log.roll(), null);
+  for (let round = 0; round < 3; round++) {
+    log.producers.expire(Infinity, 0);
+    compact(machine, log, planAll(machine, log, -1)!);
+    machine.world.runFor(2000);
+  }
+  const markers = decodeBatches(readAll(machine, machine.reader(), 0)).filter(({ isMarker }) => isMarker);
+  assert.deepEqual(
+    markers.map(({ baseOffset, horizonMs }) => [baseOffset, horizonMs]),
+    [[1, 0]],
+  );
+});
+
 /** Ways in which the state of the producers is replayed from the compacted segment at offset 2. */
 const replays: Readonly<Record<string, (machine: LogMachine, log: PartitionLog) => PartitionLog>> = {
   'rebuilding a transaction index': (machine, log) => {
@@ -291,8 +314,7 @@ for (const [when, what] of ['compaction', 'retention and compaction'].flatMap((h
     const log = machine.open(config);
     const write = (key: string, producerId = -1, isMarker = false): void => {
       const offset = log.logEndOffset;
-      // The tombstone becomes the last expired batch, so that the marker can go.
-      const record = { offset, key, value: key === 'c' ? null : 'value', timestamp: machine.clock.wallMs() };
+      const record = { offset, key, value: 'value', timestamp: machine.clock.wallMs() };
       const ofProducer =
         producerId < 0 ? {} : { producerId, transaction: { isAborted: true }, baseSequence: 0, isMarker };
       const batch = { ...plainBatch, ...ofProducer, baseOffset: offset, lastOffset: offset, records: [record] };
@@ -302,7 +324,8 @@ for (const [when, what] of ['compaction', 'retention and compaction'].flatMap((h
     write('b');
     assert.equal(log.roll(), null);
     write('', 7, true);
-    write('c');
+    // This becomes the last expired marker, so that the one before can go.
+    write('', 9, true);
     assert.equal(log.roll(), null);
     write('d', 8);
     if (when !== 'compaction') assert.equal(machine.deleteOldest(log, 1), null);
