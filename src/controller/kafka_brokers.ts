@@ -65,7 +65,9 @@ export function changesInDoubt(
  * Whether one broker of Kafka can validate a change for another. A broker's own config can hide a cluster-wide value from its
  * validation, or conflict with it. Throttles and configs without a cluster-wide value do neither.
  */
-export function judgeAlike(one: DynamicConfigs, other: DynamicConfigs): boolean {
+export function judgeAlike(changed: readonly string[], one: DynamicConfigs, other: DynamicConfigs): boolean {
+  // The other broker may have missed the last change of a pool too, and then takes both as one step.
+  if (changed.some((name) => isResizedPool(name, other))) return false;
   return [...one.node.keys(), ...other.node.keys()].every((name) => {
     const key = readListenerKey(name)?.base ?? findBrokerKey(name);
     return (
@@ -98,8 +100,7 @@ export function nextStartProblem(
   }
   const pool = readListenerKey(name)?.base.name ?? name;
   // Kafka compares a pool with its present size. Until the first change, that is the size in its start file.
-  const isResized = [name, pool].some((one) => stored.cluster.has(one) || stored.node.has(one));
-  if (!THREAD_POOL.test(pool) || !isResized) return null;
+  if (!isResizedPool(name, stored)) return null;
   const atStart = presentValue(pool, written, { cluster: new Map(), node: new Map() });
   if (typeof atStart !== 'number') return null;
   const isWithin = (least: number, most: number): boolean => {
@@ -120,6 +121,11 @@ export function nextStartProblem(
     `its next start may ignore all dynamic configs if ${pool} is beyond half or double that of the start file, which is ` +
     `${atStart} on this node. Change it in the start files of all nodes.`
   );
+}
+
+function isResizedPool(name: string, { cluster, node }: DynamicConfigs): boolean {
+  const pool = readListenerKey(name)?.base.name ?? name;
+  return THREAD_POOL.test(pool) && [name, pool].some((one) => cluster.has(one) || node.has(one));
 }
 
 function hostsOf(limits: string): string[] {

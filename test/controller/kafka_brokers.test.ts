@@ -178,6 +178,17 @@ test('a broker validates for a fenced one only if their own configs are alike', 
   }
 });
 
+test('each broker must validate a further change of a pool', () => {
+  const image = clusterWith(PRESENT, { 'num.io.threads': '8' });
+  register(image, { ...KAFKA, brokerId: 3 }, {}, '3', 9092);
+  const asked = (change: string): string => rejection(image, change, 'direct', '', agreeingKafka());
+  equal(asked('num.io.threads=16'), '');
+  register(image, { ...KAFKA, brokerId: 4, fenced: true }, {}, '4');
+  match(asked('num.io.threads=16'), /Broker 4 .* cannot ask/);
+  equal(asked('num.io.threads'), '');
+  equal(asked('background.threads=11'), '');
+});
+
 test('a connection limit gets no new host that Kafka would have to look up at its start', () => {
   const name = 'max.connections.per.ip.overrides';
   const image = clusterWith(KAFKA, { [name]: 'old.invalid:5' });

@@ -146,7 +146,10 @@ export class KafkaConfigChecks {
         const result = 'failure' in outcome ? undefined : outcome.response.responses[0];
         if (result !== undefined && !NO_VERDICT.has(result.errorCode)) {
           if (result.errorCode !== ErrorCode.NONE) return end(refusedBy(id, result.errorCode, result.errorMessage));
-          risks = risks.filter(({ broker }) => !judgeAlike(configs.ofBroker(id), configs.ofBroker(broker.id)));
+          risks = risks.filter(
+            ({ broker, names }) =>
+              broker.id !== id && !judgeAlike(names, configs.ofBroker(id), configs.ofBroker(broker.id)),
+          );
         }
         if (--unanswered === 0) end(rejection());
       });
