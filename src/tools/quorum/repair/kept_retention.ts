@@ -57,8 +57,8 @@ export function keepingConfigs(source: Survivor, own: Survivor, topic: TopicImag
   if (isSwitchedOff || mayInclude(ownPolicies, 'delete')) {
     keep('retention.ms', widestRetention);
     // With less compaction the log grows, and a limit on its size would remove the last values of old keys.
-    const isCompacted = [...ownPolicies, ...otherPolicies].some((one) => policiesOf(one)?.includes('compact'));
-    if (isCompacted && COMPACTION_KEYS.some(differs) && mayInclude(policies, 'delete')) {
+    const mayBeCompacted = mayInclude(twin ? [...ownPolicies, ...otherPolicies] : ownPolicies, 'compact');
+    if (mayBeCompacted && COMPACTION_KEYS.some(differs) && mayInclude(policies, 'delete')) {
       found.push({ topic: topic.name, name: 'retention.bytes', value: '-1' });
     } else keep('retention.bytes', widestRetention);
   }

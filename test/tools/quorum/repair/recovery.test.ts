@@ -144,16 +144,23 @@ test('a recovery from another node removes no records that one of the two logs k
     ['shared', bounded, bounded, []],
     [
       'shared',
+      ['topic-0:retention.bytes=9', 'topic-0:delete.retention.ms=9'],
+      ['topic-0:retention.bytes=9', 'topic-0:delete.retention.ms=5'],
+      ['retention.bytes=-1', 'delete.retention.ms=9'],
+    ],
+    ['added', [':log.cleanup.policy=delete'], [], ['cleanup.policy=delete']],
+    [
+      'shared',
       [...bounded, 'topic-0:delete.retention.ms=9'],
       [...bounded, 'topic-0:delete.retention.ms=5'],
       ['retention.bytes=-1', 'delete.retention.ms=9'],
     ],
-    ['added', [':log.cleaner.delete.retention.ms=9'], [], ['delete.retention.ms=9']],
+    ['added', [':log.cleaner.delete.retention.ms=9'], [], ['retention.bytes=-1', 'delete.retention.ms=9']],
     [
       'added',
       [':log.cleaner.min.compaction.lag.ms=9'],
       [],
-      ['min.compaction.lag.ms=9', `max.compaction.lag.ms=${longMax}`],
+      ['retention.bytes=-1', 'min.compaction.lag.ms=9', `max.compaction.lag.ms=${longMax}`],
     ],
   ];
   for (const [kind, ofOwn, ofSource, expected] of cases) {
