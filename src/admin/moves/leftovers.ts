@@ -60,7 +60,10 @@ export async function checkViewsAgree(cluster: ClusterClient, nodeIds: readonly 
   );
 }
 
-/** Returns the partitions on these brokers that a plan has not known of, such as those of a topic that is newer. */
+/**
+ * Returns the partitions on these brokers that a plan has not known of, such as those of a topic that is newer.
+ * Rejects if the user may not describe one of them.
+ */
 export async function latecomers(
   cluster: ClusterClient,
   nodeIds: readonly number[],
@@ -68,6 +71,7 @@ export async function latecomers(
 ): Promise<PartitionState[]> {
   const names = new Set(planned.map(partitionName));
   const partitions = await cluster.retrying(() => partitionsIn(cluster, {}));
+  await cluster.retrying(() => checkNothingHidden(cluster, nodeIds, partitions));
   return partitions.filter((one) => !names.has(partitionName(one)) && one.replicas.some((id) => nodeIds.includes(id)));
 }
 

@@ -1,7 +1,7 @@
 import { rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ClusterClient } from '../../../src/admin/cluster_client.ts';
-import { checkNothingHidden, checkViewsAgree } from '../../../src/admin/moves/leftovers.ts';
+import { checkNothingHidden, checkViewsAgree, latecomers } from '../../../src/admin/moves/leftovers.ts';
 import { ErrorCode } from '../../../src/protocol/errors.ts';
 
 test('only a user who may describe all topics can drain a broker that is down', async () => {
@@ -30,4 +30,17 @@ test('a drain is not planned while a broker has an old view of its replicas', as
   } as unknown as ClusterClient;
   await rejects(checkViewsAgree(cluster, [2]), /brokers 1 and 3 disagree/);
   await checkViewsAgree(cluster, [3]);
+});
+
+test('a drain fails if a topic that its user may not describe has arrived meanwhile', async () => {
+  const directories = [{ errorCode: 0, topics: [{ name: 'hidden' }] }];
+  const cluster = {
+    retrying: (work: () => Promise<unknown>) => work(),
+    askAny: () => ({ errorCode: 0, brokers: [] }),
+    gather: () => ({ answers: [{ nodeId: 1, directories }], missing: [] }),
+    metadata: (names: string[] | null) => ({
+      topics: (names ?? []).map(() => ({ errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED })),
+    }),
+  } as unknown as ClusterClient;
+  await rejects(latecomers(cluster, [1], []), /would miss 1 topic that you may not describe/);
 });
