@@ -236,7 +236,8 @@ export class BatchFilter {
     if (recordCountOf(view, at) === 0 || isControl(view, at)) return 'same';
     const output = this.output.clear();
     this.#putHeader(view, at, attributesOf(view, at) & ~(CODEC_MASK | (keepsHorizon ? 0 : DELETE_HORIZON_BIT)));
-    if (!keepsHorizon) writeInt64(output.view, BASE_TIMESTAMP_AT, NO_TIMESTAMP);
+    // The horizon 0 has passed on every clock.
+    writeInt64(output.view, BASE_TIMESTAMP_AT, keepsHorizon ? 0 : NO_TIMESTAMP);
     this.#finish(0);
     return 'changed';
   }

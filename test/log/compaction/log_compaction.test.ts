@@ -264,7 +264,7 @@ test('a reader gets to the end of a log whose last batch is a transaction marker
   }
 });
 
-test('the last expired marker stays, with a delete horizon that has passed on every clock', () => {
+test('the last expired marker and batch stay, with a delete horizon that has passed on every clock', () => {
   const machine = new LogMachine(1);
   const log = machine.open(config);
   const marker = { producerId: 7, transaction: { isAborted: true }, isMarker: true };
@@ -280,10 +280,13 @@ test('the last expired marker stays, with a delete horizon that has passed on ev
     compact(machine, log, planAll(machine, log, -1)!);
     machine.world.runFor(2000);
   }
-  const markers = decodeBatches(readAll(machine, machine.reader(), 0)).filter(({ isMarker }) => isMarker);
+  const left = decodeBatches(readAll(machine, machine.reader(), 0));
   assert.deepEqual(
-    markers.map(({ baseOffset, horizonMs }) => [baseOffset, horizonMs]),
-    [[1, 0]],
+    left.map(({ baseOffset, horizonMs }) => [baseOffset, horizonMs]),
+    [
+      [1, 0],
+      [2, 0],
+    ],
   );
 });
 
