@@ -64,14 +64,17 @@ function rejection(
   image: MetadataImage,
   change: string,
   way: 'direct' | 'envelope' = 'direct',
-  resourceName = '',
+  resourceNames: string | string[] = '',
   kafka?: ReturnType<typeof agreeingKafka>,
 ): string {
   const [name = '', value = null] = change.split('=');
   const configs = [{ name, value, configOperation: configOperation[value === null ? 'delete' : 'set'] }];
+  const resources = [resourceNames]
+    .flat()
+    .map((resourceName) => ({ resourceType: configResourceType.broker, resourceName, configs }));
   let message = 'not answered';
   new KafkaConfigChecks(kafka?.ports as never, node, plainLinks('INTERNAL'), image).single(
-    { validateOnly: false, resources: [{ resourceType: configResourceType.broker, resourceName, configs }] },
+    { validateOnly: false, resources },
     ({ responses }) => void (message = responses[0]?.errorMessage ?? ''),
     (_rest, answer) => answer({ responses: [] }),
     ALL_RIGHTS,
@@ -187,6 +190,13 @@ test('each broker must validate a further change of a pool', () => {
   match(asked('num.io.threads=16'), /Broker 4 .* cannot ask/);
   equal(asked('num.io.threads'), '');
   equal(asked('background.threads=11'), '');
+});
+
+test('changes in doubt for the cluster and for a broker of Kafka need separate requests', () => {
+  const image = clusterWith(KAFKA);
+  match(rejection(image, 'num.io.threads=9', 'direct', ['', '2']), /separate requests/);
+  match(rejection(image, 'num.io.threads=9', 'direct', ['', '1']), /cannot ask/);
+  equal(rejection(image, 'log.retention.ms=9', 'direct', ['', '2']), '');
 });
 
 test('a connection limit gets no new host that Kafka would have to look up at its start', () => {

@@ -83,6 +83,13 @@ export class KafkaConfigChecks {
       let left = unchecked.length;
       if (left === 0) return finish();
       const isBusy = this.#cancels.size >= CHECKS_MAX;
+      const after = (one: R): Entries =>
+        entriesOf(one, this.#image.configs.of(configResourceType.broker, one.resourceName));
+      const isInDoubt = (one: R): boolean =>
+        changesInDoubt(this.#image, this.#config.written, one.resourceName, after(one)).length > 0;
+      // Kafka validates each resource against the present configs, so nobody would check them together.
+      const hasBothLayers = left > 1 && !names.has(CLUSTER_DEFAULT);
+      let isUncheckable: boolean | undefined;
       for (const resource of unchecked) {
         const { resourceType, resourceName } = resource;
         const checked: Checked = (rejection) => {
@@ -94,9 +101,9 @@ export class KafkaConfigChecks {
         };
         // The question goes in the name of this node, so the client's own permission comes first.
         const rejection = deniedChange(resource, rights) ?? (isBusy ? BUSY : null);
-        const present = this.#image.configs.of(configResourceType.broker, resourceName);
-        if (rejection === null) this.#check(api, resource, entriesOf(resource, present), checked);
-        else checked(rejection);
+        if (rejection !== null) checked(rejection);
+        else if ((isUncheckable ??= hasBothLayers && unchecked.some(isInDoubt))) checked(BOTH_LAYERS);
+        else this.#check(api, resource, after(resource), checked);
       }
     };
   }
@@ -197,6 +204,11 @@ const NO_VERDICT: ReadonlySet<number> = new Set([ErrorCode.REQUEST_TIMED_OUT, Er
 const BUSY: ConfigRejection = {
   errorCode: ErrorCode.REQUEST_TIMED_OUT,
   message: 'Too many changes wait for a check by Apache Kafka. Nothing has changed. Try again.',
+};
+const BOTH_LAYERS: ConfigRejection = {
+  errorCode: ErrorCode.INVALID_REQUEST,
+  message:
+    "Apache Kafka cannot check these changes together. Send the cluster-wide configs and a broker's own in separate requests.",
 };
 /** Each check has its own connections. No further request begins any while there are this many. */
 const CHECKS_MAX = 32;
