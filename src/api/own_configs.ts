@@ -3,8 +3,10 @@ import { presentValue } from '../config/present_value.ts';
 import {
   ConfigManager,
   deniedChange,
+  malformedResources,
   type PlannedConfigs,
   type ResourceOutcome,
+  type WholeConfigs,
 } from '../controller/config_manager.ts';
 import { ConfigValidation } from '../controller/config_validation.ts';
 import { kafkaBrokers } from '../controller/kafka_brokers.ts';
@@ -17,12 +19,7 @@ import type { CheckedHere } from './forwarded_call.ts';
 import type { ApiHost } from './host.ts';
 import type { Request } from './request.ts';
 
-interface Resource {
-  readonly resourceType: number;
-  readonly resourceName: string;
-}
-
-interface ConfigsRequest<R extends Resource> {
+interface ConfigsRequest<R extends WholeConfigs> {
   readonly resources: R[];
   readonly validateOnly: boolean;
 }
@@ -40,7 +37,7 @@ interface ConfigsResponse {
  *
  * The outcome says something of the start file, so the client needs its permission on this broker too.
  */
-export function checkOwnConfigs<R extends Resource>(
+export function checkOwnConfigs<R extends WholeConfigs>(
   body: ConfigsRequest<R>,
   { origin, session, envelopeId }: Request,
   host: ApiHost,
@@ -52,13 +49,13 @@ export function checkOwnConfigs<R extends Resource>(
   const rights = new Rights(host.authorizer, session);
   const refused = new Map<R, ResourceOutcome>();
   const checked: R[] = [];
+  const malformed = malformedResources(body.resources);
   for (const resource of body.resources) {
     const { resourceType, resourceName } = resource;
-    // A controller of Apache Kafka sends no response to AlterConfigs if two resources of unknown types share a name.
-    // All forwarded requests would wait behind it.
-    if (!KNOWN_TYPES.has(resourceType)) checked.push(resource);
-    if (resourceType !== configResourceType.broker) continue;
-    if (isAtController || !/^\d{1,10}$/.test(resourceName)) {
+    // A controller of Apache Kafka relies on brokers to reject these. It may resign, or never respond.
+    if (malformed.has(resource) || !KNOWN_TYPES.has(resourceType)) checked.push(resource);
+    else if (resourceType !== configResourceType.broker) continue;
+    else if (isAtController || !/^\d{1,10}$/.test(resourceName)) {
       if (ofKafka.includes(resourceName)) checked.push(resource);
     } else if (Number(resourceName) === host.node.nodeId) checked.push(resource);
     else refused.set(resource, ofOtherBroker(resource, host.node.nodeId, rights));
@@ -72,14 +69,14 @@ export function checkOwnConfigs<R extends Resource>(
     rest: { ...body, resources: body.resources.filter((resource) => !refused.has(resource)) },
     complete: ({ responses, ...response }) => {
       let next = 0;
-      // There can be fewer results than resources: Apache Kafka gives only one for a resource that is named twice.
+      // The results come from another node, so some may be missing.
       const all = body.resources.flatMap((resource) => refused.get(resource) ?? responses[next++] ?? []);
       return { ...response, responses: all };
     },
   };
 }
 
-function ofOtherBroker({ resourceType, resourceName }: Resource, nodeId: number, rights: Rights): ResourceOutcome {
+function ofOtherBroker({ resourceType, resourceName }: WholeConfigs, nodeId: number, rights: Rights): ResourceOutcome {
   const { errorCode, message } = deniedChange({ resourceType, resourceName }, rights) ?? {
     errorCode: ErrorCode.INVALID_REQUEST,
     message: `Unexpected broker id, expected ${nodeId} but received ${resourceName}`,
@@ -87,7 +84,7 @@ function ofOtherBroker({ resourceType, resourceName }: Resource, nodeId: number,
   return { resourceType, resourceName, errorCode, errorMessage: message };
 }
 
-/** Returns a manager that knows the start file of this node. It is used only for brokers and unknown types. */
+/** Returns a manager that knows the start file of this node. It is used only for brokers and invalid resources. */
 function configsOf({ image, node }: ApiHost, rights: Rights): ConfigManager {
   const { nodeId, written } = node;
   return new ConfigManager({

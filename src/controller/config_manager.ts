@@ -108,13 +108,12 @@ export class ConfigManager {
     resources: readonly ResourceChange[],
     changesOf: (resource: ResourceChange, present: ReadonlyMap<string, string>) => Changes | ChangeRejection,
   ): PlannedConfigs {
-    const named = new Map<string, number>();
-    for (const resource of resources) named.set(keyOf(resource), (named.get(keyOf(resource)) ?? 0) + 1);
+    const malformed = malformedResources(resources);
     const outcomes: ResourceOutcome[] = [];
     const records: MetadataRecord[] = [];
     for (const resource of resources) {
       const { resourceType, resourceName } = resource;
-      const decided = this.#decide(resource, named.get(keyOf(resource))! > 1, changesOf);
+      const decided = malformed.get(resource) ?? this.#decide(resource, changesOf);
       if (Array.isArray(decided)) for (const record of decided) records.push(record);
       const rejection = Array.isArray(decided) ? null : decided;
       const errorCode = rejection?.errorCode ?? ErrorCode.NONE;
@@ -125,16 +124,13 @@ export class ConfigManager {
 
   #decide(
     resource: ResourceChange,
-    isNamedTwice: boolean,
     changesOf: (resource: ResourceChange, present: ReadonlyMap<string, string>) => Changes | ChangeRejection,
   ): MetadataRecord[] | ConfigRejection {
     const { configs, validation, hasTopic } = this.#options;
     const { resourceType, resourceName } = resource;
-    const rejection = isNamedTwice
-      ? { errorCode: ErrorCode.INVALID_REQUEST, message: 'Each resource must appear at most once.' }
-      : (rejectionOfForm(resource) ??
-        deniedChange(resource, this.#options.rights) ??
-        (isNameCheckedFirst(resourceType) ? this.#rejectionOfName(resource) : null));
+    const rejection =
+      deniedChange(resource, this.#options.rights) ??
+      (isNameCheckedFirst(resourceType) ? this.#rejectionOfName(resource) : null);
     if (rejection !== null) return rejection;
     const present = configs.of(resourceType as ConfigResourceType, resourceName);
     const changes = changesOf(resource, present);
@@ -225,8 +221,20 @@ export function deniedChange(
 /** The type of resource for the levels of loggers. */
 const BROKER_LOGGER = 8;
 
+/** Returns the resources of a request that are invalid in any cluster, with the reasons. */
+export function malformedResources(resources: readonly WholeConfigs[]): Map<WholeConfigs, ConfigRejection> {
+  const malformed = new Map<WholeConfigs, ConfigRejection>();
+  for (const same of Map.groupBy(resources, keyOf).values()) {
+    const rejection = same.length > 1 ? NAMED_TWICE : rejectionOfForm(same[0]!.configs);
+    if (rejection !== null) for (const resource of same) malformed.set(resource, rejection);
+  }
+  return malformed;
+}
+
+const NAMED_TWICE = { errorCode: ErrorCode.INVALID_REQUEST, message: 'Each resource must appear at most once.' };
+
 /** Checks what can be checked without the present configs: their number, duplicate names and missing values. */
-function rejectionOfForm({ configs }: ResourceChange): ConfigRejection | null {
+function rejectionOfForm(configs: readonly Partial<ConfigChange>[]): ConfigRejection | null {
   if (configs.length > RECORDS_PER_APPEND_MAX) {
     const message = `A request can name at most ${RECORDS_PER_APPEND_MAX} configs of one resource. Split it.`;
     return { errorCode: ErrorCode.POLICY_VIOLATION, message };
@@ -264,6 +272,6 @@ function recordsOf(
     .map(([name, value]) => metadataRecord(configRecord, 0, { resourceType, resourceName, name, value }));
 }
 
-function keyOf({ resourceType, resourceName }: ResourceChange): string {
+function keyOf({ resourceType, resourceName }: WholeConfigs): string {
   return `${resourceType}/${resourceName}`;
 }

@@ -13,7 +13,7 @@ import { authorizerOf } from '../security/authorizer/granted_rights.ts';
 const BROKER = 4;
 const TOPIC = 2;
 
-type Change = readonly [type: number, resource: string, name: string, value: string];
+type Change = readonly [type: number, resource: string, name: string, value: string | null];
 
 /** Broker 2, which has 40 background threads, receives this request. Returns the checks that it has made itself. */
 function checkWith(authorizer: Authorizer, isControllerListener: boolean, ...resources: Change[]) {
@@ -84,9 +84,9 @@ test('a request that repeats this broker is rejected without a check of each rep
   match(check(false, change, change)!.complete({ responses: [] }).responses[1]!.errorMessage!, /at most once/);
 });
 
-test('a controller of Apache Kafka may give one result for a resource that is named twice', () => {
+test('a controller may give fewer results than resources', () => {
   const change: Change = [TOPIC, 'a', 'retention.ms', '1'];
-  const checked = check(false, change, change, [BROKER, '3', 'log.retention.ms', '1']);
+  const checked = check(false, change, [TOPIC, 'b', 'retention.ms', '1'], [BROKER, '3', 'log.retention.ms', '1']);
   const result = { resourceType: TOPIC, resourceName: 'a', errorCode: ErrorCode.INVALID_REQUEST, errorMessage: null };
   deepEqual(
     checked!.complete({ responses: [result] }).responses.map(({ resourceName }) => resourceName),
@@ -104,4 +104,12 @@ test('resources of unknown types do not reach the controller', () => {
     checked!.complete({ responses: [] }).responses.map(({ errorCode }) => errorCode),
     Array(4).fill(ErrorCode.INVALID_REQUEST),
   );
+});
+
+test('repeated resources and missing values do not reach the controller', () => {
+  const change: Change = [TOPIC, 'a', 'retention.ms', '1'];
+  const checked = check(false, change, [TOPIC, 'b', 'cleanup.policy', null], change);
+  deepEqual(checked!.rest.resources, []);
+  const messages = checked!.complete({ responses: [] }).responses.map(({ errorMessage }) => errorMessage);
+  match(messages.join(), /at most once.*Null value.*at most once/);
 });
