@@ -17,6 +17,7 @@ import {
   isTransactional,
   lastOffsetOf,
   LENGTH_AT,
+  LOG_APPEND_TIME_BIT,
   LOG_OVERHEAD,
   MAX_TIMESTAMP_AT,
   NO_TIMESTAMP,
@@ -150,7 +151,12 @@ export class BatchFilter {
     const left = this.#choose(walker, true, true);
     if (walker.failed) return this.#damaged(problemOf(walker));
     if (!this.#areTimestampsExact) return 'same';
-    this.#rewrite(bytes, view, at, left, 0);
+    // Some clients read only 32 bits of a timestamp delta. With log-append time, the header has the timestamp and the delta is 0.
+    const output = this.output.clear();
+    this.#putHeader(view, at, (attributesOf(view, at) & ~CODEC_MASK) | LOG_APPEND_TIME_BIT);
+    this.#putRecords(this.#records.open(bytes, view, at) as RecordWalker, output, this.#largestTimestamp);
+    writeInt64(output.view, BASE_TIMESTAMP_AT, 0);
+    this.#finish(left);
     return 'changed';
   }
 

@@ -2,10 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { crc32 } from 'node:zlib';
 import fc from 'fast-check';
+import { viewOf } from '../../../src/base/bytes.ts';
 import { compactLog } from '../../../src/log/compaction/log_compaction.ts';
 import type { PartitionLog } from '../../../src/log/partition_log.ts';
 import { segmentPath } from '../../../src/log/segment_names.ts';
-import { CODEC_LZ4 } from '../../../src/protocol/record_batch.ts';
+import { CODEC_LZ4, isLogAppendTime, maxTimestampOf, RECORDS_AT } from '../../../src/protocol/record_batch.ts';
 import { simKernels } from '../../simulation/ports/sim_kernels.ts';
 import { makeLegacyMessage } from '../batches.ts';
 import { concatenated, directory, LogMachine, readAll, succeeded } from '../log_machine.ts';
@@ -268,8 +269,9 @@ test('the last expired marker and batch stay, with a delete horizon that has pas
   const machine = new LogMachine(1);
   const log = machine.open(config);
   const marker = { producerId: 7, transaction: { isAborted: true }, isMarker: true };
+  const timestamp = machine.clock.wallMs();
   for (const [offset, kind] of [marker, marker, {}].entries()) {
-    const records = [{ offset, key: 'a', value: null, timestamp: machine.clock.wallMs() }];
+    const records = [{ offset, key: 'a', value: null, timestamp }];
     append(machine, log, [
       encodeModelBatch({ ...plainBatch, ...kind, baseOffset: offset, lastOffset: offset, records }),
     ]);
@@ -280,9 +282,12 @@ test('the last expired marker and batch stay, with a delete horizon that has pas
     compact(machine, log, planAll(machine, log, -1)!);
     machine.world.runFor(2000);
   }
-  const left = decodeBatches(readAll(machine, machine.reader(), 0));
+  const bytes = readAll(machine, machine.reader(), 0);
+  assert.equal(bytes[RECORDS_AT + 2], 0, 'the timestamp delta of the marker fits into 32 bits');
+  assert.ok(isLogAppendTime(viewOf(bytes), 0));
+  assert.equal(maxTimestampOf(viewOf(bytes), 0), timestamp);
   assert.deepEqual(
-    left.map(({ baseOffset, horizonMs }) => [baseOffset, horizonMs]),
+    decodeBatches(bytes).map(({ baseOffset, horizonMs }) => [baseOffset, horizonMs]),
     [
       [1, 0],
       [2, 0],
