@@ -98,7 +98,11 @@ export async function cancelMoves(cluster: ClusterClient, moves: readonly Ongoin
     if (danger === null) safe.push(move);
     else refused.push({ topic: move.topic, partition: move.partition, error: `${partitionName(move)}: ${danger}` });
   }
-  return { partitions: [...(await alterReassignments(cluster, safe, () => null)).partitions, ...refused] };
+  const { partitions } = await alterReassignments(cluster, safe, () => null);
+  // A move that has just ended also has only its new replicas in sync, but leaves nothing to warn of.
+  const left = refused.length === 0 ? [] : await orFailure(ongoingMoves(cluster));
+  const moving = new Set((left instanceof AdminError ? moves : left).map(partitionName));
+  return { partitions: [...partitions, ...refused.filter((one) => moving.has(partitionName(one)))] };
 }
 
 /** @param isr undefined if the user may not describe the topic, whose moves the controller lists nevertheless */

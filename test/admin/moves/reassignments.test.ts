@@ -25,10 +25,18 @@ test('a move is not cancelled while only its new replicas are in sync, or none',
     replicaNodes: replicas,
   }));
   const sent: unknown[] = [];
+  const ongoing = [1, 2, 3].map((partitionIndex) => ({
+    partitionIndex,
+    replicas,
+    addingReplicas: [2, 3],
+    removingReplicas: [1],
+  }));
   const cluster = {
+    options: {},
     metadata: () => ({ topics: [{ name: 't', partitions }] }),
     gather: () => ({ answers: [], missing: [] }),
-    askAny(_: unknown, { topics }: { topics?: { partitions: unknown[] }[] }) {
+    askAny(_: unknown, { topics }: { topics?: { partitions: unknown[] }[] | null }) {
+      if (topics === null) return { errorCode: 0, topics: [{ name: 't', partitions: ongoing }] };
       if (topics === undefined) return { errorCode: 0, brokers: [] };
       sent.push(...topics[0]!.partitions);
       return { errorCode: 0, responses: [] };
@@ -40,4 +48,8 @@ test('a move is not cancelled while only its new replicas are in sync, or none',
   match(outcomes.partitions[0]!.error!, /^t-1: only its new replicas/);
   match(outcomes.partitions[1]!.error!, /^t-2: no replica is in sync/);
   match(outcomes.partitions[2]!.error!, /^t-3: cannot tell/);
+
+  // The move of t-1 has ended since it was listed.
+  ongoing.shift();
+  deepEqual((await cancelMoves(cluster as unknown as ClusterClient, moves)).partitions, outcomes.partitions.slice(1));
 });

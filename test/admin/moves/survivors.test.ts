@@ -6,9 +6,11 @@ import { planMoves, startMoves } from '../../../src/admin/moves/plans.ts';
 import { cancelMoves } from '../../../src/admin/moves/reassignments.ts';
 
 /** Brokers 1 and 2 have `t-0`. Broker 2 is silent, but not fenced yet. */
-function clusterWithSilentBroker(isrNodes = [1, 2]): ClusterClient {
+function clusterWithSilentBroker(isrNodes = [1, 2], isMoving = false): ClusterClient {
   const brokers = [1, 2].map((brokerId) => ({ brokerId, isFenced: false }));
-  const response = { errorCode: 0, brokers, topics: [], results: [], responses: [], nodes: [], otherNodes: [] };
+  const move = { partitionIndex: 0, replicas: [1, 2], addingReplicas: [1], removingReplicas: [2] };
+  const topics = isMoving ? [{ name: 't', partitions: [move] }] : [];
+  const response = { errorCode: 0, brokers, topics, results: [], responses: [], nodes: [], otherNodes: [] };
   const partitions = [{ partitionIndex: 0, leaderId: 1, replicaNodes: [1, 2], isrNodes }];
   const parts = {
     options: {},
@@ -30,6 +32,8 @@ test('the last copy is not left to a broker that does not answer', async () => {
   const { partitions } = await planMoves(cluster, { kind: 'assign', partitions: onto(1) });
   deepEqual(partitions[0]!.replicas, [1]);
   const move = { topic: 't', partition: 0, replicas: [1, 2], adding: [1], removing: [2] };
-  match((await cancelMoves(cluster, [move])).partitions[0]!.error!, /cancelling would lose records/);
-  match((await cancelMoves(clusterWithSilentBroker([2]), [move])).partitions[0]!.error!, /could delete the last copy/);
+  const refusalWith = async (isr: number[]) =>
+    (await cancelMoves(clusterWithSilentBroker(isr, true), [move])).partitions[0]!.error!;
+  match(await refusalWith([1, 2]), /cancelling would lose records/);
+  match(await refusalWith([2]), /could delete the last copy/);
 });
