@@ -7,7 +7,7 @@ import { ErrorCode } from '../../../src/protocol/errors.ts';
 test('only a user who may describe all topics can drain a broker that is down', async () => {
   const clusterWith = (errorCode: number) =>
     ({
-      askAny: () => ({ errorCode: 0, brokers: [] }),
+      askAny: () => ({ errorCode: 0, brokers: [], resources: [] }),
       gather: () => ({ answers: [{ nodeId: 1, directories: [] }], missing: [] }),
       metadata: (names: string[]) => ({ topics: names.map(() => ({ errorCode })) }),
     }) as unknown as ClusterClient;
@@ -15,6 +15,25 @@ test('only a user who may describe all topics can drain a broker that is down', 
   await rejects(checkNothingHidden(restricted, [2], []), /might miss topics that you may not describe/);
   await checkNothingHidden(restricted, [1], []);
   await checkNothingHidden(clusterWith(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION), [2], []);
+});
+
+test('a broker that is down is not drained by a user who may describe all topics but some', async () => {
+  const acls = [{ principal: 'User:alice', host: '*', operation: 2, permissionType: 2 }];
+  const resources = [
+    { resourceType: 2, resourceName: 'wages', patternType: 3, acls },
+    { resourceType: 2, resourceName: 'staff', patternType: 4, acls },
+  ];
+  const hiding = (hidden: RegExp) =>
+    ({
+      askAny: () => ({ errorCode: 0, brokers: [], resources }),
+      gather: () => ({ answers: [], missing: [] }),
+      metadata: (names: string[]) => ({
+        topics: names.map((name) => ({ errorCode: hidden.test(name) ? ErrorCode.TOPIC_AUTHORIZATION_FAILED : 0 })),
+      }),
+    }) as unknown as ClusterClient;
+  await rejects(checkNothingHidden(hiding(/^wages$/), [2], []), /might miss topics/);
+  await rejects(checkNothingHidden(hiding(/^staff./), [2], []), /might miss topics/);
+  await checkNothingHidden(hiding(/^$/), [2], []);
 });
 
 test('a drain is not planned while a broker has an old view of its replicas', async () => {
