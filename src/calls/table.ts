@@ -250,6 +250,7 @@ export const Call = numbered({
         principal: string(),
         isByToken: bool(),
         expiresMs: float64(),
+        expiresWallMs: float64(),
       },
     }),
     message('TakeOverResponse', { versions: '0', fields: {} }),

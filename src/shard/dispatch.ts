@@ -267,7 +267,7 @@ export class Dispatcher {
     connection.begin(request, isProduce);
     const entry = apiTable.get(header.apiKey);
     this.#requestCounts.add(kindOf(verdict, entry, header.apiVersion));
-    const refusal = login === null ? null : login.refusal(header.apiKey, api.nowMs, length);
+    const refusal = login === null ? null : login.refusal(header.apiKey, api.nowMs, api.wallMs, length);
     if (refusal !== null) {
       const isApiVersions = verdict === ErrorCode.NONE && header.apiKey === ApiKey.ApiVersions;
       if (isApiVersions && login!.isExchanging && serves(entry!, header.apiVersion)) {

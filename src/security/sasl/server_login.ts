@@ -5,7 +5,13 @@ import { ErrorCode } from '../../protocol/errors.ts';
 import type { SaslHandshakeResponse } from '../../protocol/schema/17_sasl_handshake.ts';
 import type { SaslAuthenticateResponse } from '../../protocol/schema/36_sasl_authenticate.ts';
 import { Session } from '../session.ts';
-import type { Identity, LoginFailure, ServerExchange, ServerStep } from './mechanism.ts';
+import {
+  CLOCK_STEP_MS_MAX,
+  type Identity,
+  type LoginFailure,
+  type ServerExchange,
+  type ServerStep,
+} from './mechanism.ts';
 import type { EnabledMechanism, SaslListener } from './sasl_listener.ts';
 
 /** The result of a login. It is plain data, so another thread can continue with it. */
@@ -15,6 +21,16 @@ export interface LoggedIn {
   readonly mechanism: string;
   /** Monotonic time from which on the client must log in again. Infinity if it need not. */
   readonly expiresMs: number;
+  /** When its token expires. Infinity without a token. */
+  readonly expiresWallMs: number;
+}
+
+/**
+ * Whether the token of a login has clearly expired by the wall clock. `expiresMs` misses that after the machine was
+ * suspended, because the monotonic clock can stand still meanwhile.
+ */
+export function hasOutlivedToken(loggedIn: LoggedIn | null | undefined, wallMs: number): boolean {
+  return wallMs >= (loggedIn?.expiresWallMs ?? Infinity) + CLOCK_STEP_MS_MAX;
 }
 
 /** What a login tells its connection, each time before the response that says the same to the client. */
@@ -87,9 +103,10 @@ export class ServerLogin {
   }
 
   /** Returns why the connection must be closed instead of serving this request, or null. Call it once for a request. */
-  refusal(apiKey: number, nowMs: number, frameBytes: number): string | null {
+  refusal(apiKey: number, nowMs: number, wallMs: number, frameBytes: number): string | null {
     if (this.#stage === 'complete') {
-      if (nowMs < this.#loggedIn!.expiresMs || apiKey === ApiKey.SaslHandshake) return null;
+      const holds = nowMs < this.#loggedIn!.expiresMs && !hasOutlivedToken(this.#loggedIn, wallMs);
+      if (holds || apiKey === ApiKey.SaslHandshake) return null;
       return 'its SASL session has expired, and the client has not logged in again';
     }
     if (this.#stage === 'failed') return 'a request after a failed login';
@@ -210,11 +227,12 @@ export class ServerLogin {
     respond(accepted(step.token, lifetimeMs === Infinity ? 0 : Math.min(lifetimeMs, TOLD_LIFETIME_MS_MAX)));
   }
 
-  #complete({ principal, isByToken }: Identity, mechanism: string, lifetimeMs: number): void {
+  #complete({ principal, isByToken, expiresWallMs }: Identity, mechanism: string, lifetimeMs: number): void {
     this.#endExchange();
     this.#stage = 'complete';
     this.#requests = 0;
-    this.#loggedIn = { principal, isByToken, mechanism, expiresMs: this.#listener.clock.monotonicMs() + lifetimeMs };
+    const expiresMs = this.#listener.clock.monotonicMs() + lifetimeMs;
+    this.#loggedIn = { principal, isByToken, mechanism, expiresMs, expiresWallMs };
     this.#listener.audit.loggedIn(this.#listener.name);
     this.#events.loggedIn(new Session(principal, this.#address, isByToken));
   }

@@ -132,7 +132,7 @@ export class ConnectionMoves {
   }
 }
 
-const NO_LOGIN: LoggedIn = { mechanism: '', principal: '', isByToken: false, expiresMs: 0 };
+const NO_LOGIN: LoggedIn = { mechanism: '', principal: '', isByToken: false, expiresMs: 0, expiresWallMs: 0 };
 /** Each move of a connection needs this many times as many writes as the one before. */
 const WRITES_FACTOR = 10;
 const CROWDED_RATIO = 1.5;

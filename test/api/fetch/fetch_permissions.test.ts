@@ -59,6 +59,16 @@ test('a fetch gets no records of a topic whose right is taken away while it wait
   }
 });
 
+test('a waiting fetch gets no records if its token expires while the machine is suspended', () => {
+  const machine = machineWith(17, new Set());
+  equal(machine.fetch(NEW_SESSION, BOTH, [], { maxWaitMs: 500 }), null);
+  const loggedIn = { expiresMs: Infinity, expiresWallMs: machine.shard.requests.wallMs - 60_000 };
+  Object.assign(machine.socket.events as Connection, { login: { loggedIn } });
+  machine.shard.moveWatermark(slotOf(0, 0), 1);
+  machine.shard.settle();
+  deepEqual(told(machine.takeResponse()!)[0], ['0/0', 0, 1, 0]);
+});
+
 test('a fetch gets no records if its right or its login ends while an owner is asked for an epoch', (t) => {
   for (const isExpired of [false, true]) {
     const denied = new Set<string>();

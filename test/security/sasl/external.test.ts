@@ -29,7 +29,7 @@ test('only a client with a certificate logs in as a node', () => {
 });
 
 test('before a login, only a secure cluster takes a request for a certificate, and nothing else', () => {
-  const takes = (name: string, apiKey: ApiKey): boolean => connect(name, null).login.refusal(apiKey, 0, 0) === null;
+  const takes = (name: string, apiKey: ApiKey): boolean => connect(name, null).login.refusal(apiKey, 0, 0, 0) === null;
   const { IssueCertificate, Join } = ApiKey;
   deepEqual(
     [takes('EXTERNAL', IssueCertificate), takes('EXTERNAL', Join), takes('SCRAM-SHA-256', IssueCertificate)],

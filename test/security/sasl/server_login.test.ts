@@ -60,8 +60,8 @@ class Client {
     return this;
   }
 
-  refusal(apiKey: number = ApiKey.Metadata): string | null {
-    return this.login.refusal(apiKey, this.bench.nowMs, 0);
+  refusal(apiKey: number = ApiKey.Metadata, sleptMs = 0): string | null {
+    return this.login.refusal(apiKey, this.bench.nowMs, this.bench.tools.clock.wallMs() + sleptMs, 0);
   }
 
   assertFailure(errorCode: ErrorCode): void {
@@ -181,7 +181,7 @@ test('the tokens that wait for a mechanism are limited, also after their clients
     for (let count = 0; count < clients; count++) {
       const login = new ServerLogin(listener, socket, { loggedIn() {}, failed() {} });
       login.handshake(name, 1, () => {});
-      if (login.refusal(ApiKey.SaslAuthenticate, 0, bytes) !== null) return count;
+      if (login.refusal(ApiKey.SaslAuthenticate, 0, 0, bytes) !== null) return count;
       login.authenticate(token, () => {});
       login.close();
     }
@@ -193,4 +193,12 @@ test('the tokens that wait for a mechanism are limited, also after their clients
     assert.equal(countAdmitted('SCRAM-SHA-256', 1, 1), 1);
     for (const done of waiting.splice(0)) done({ kind: 'challenge', token: bytesOf('') });
   }
+});
+
+test('a jump of the wall clock ends a session only if its token has clearly expired', () => {
+  const client = new Client(1000).logInFor(60_000);
+  assert.equal(client.refusal(ApiKey.Fetch, 61_000), null);
+  assert.match(client.refusal(ApiKey.Fetch, 70_000) ?? '', /expired/);
+  assert.equal(client.refusal(ApiKey.SaslHandshake, 70_000), null);
+  assert.equal(new Client(1000).handshake('PLAIN').send(ALICE).refusal(ApiKey.Fetch, 70_000), null);
 });

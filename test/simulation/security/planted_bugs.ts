@@ -72,8 +72,8 @@ export const securityBugs: readonly PlantedBug[] = [
       ServerLogin.prototype,
       'refusal',
       (original) =>
-        function (this: ServerLogin, apiKey, _, frameBytes) {
-          return original.call(this, apiKey, 0, frameBytes);
+        function (this: ServerLogin, apiKey, _nowMs, _wallMs, frameBytes) {
+          return original.call(this, apiKey, 0, 0, frameBytes);
         },
     ),
   ),

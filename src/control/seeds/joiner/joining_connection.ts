@@ -122,7 +122,8 @@ export class JoiningConnection implements SocketEvents {
     const error = readRequestHeader(body, header);
     const { apiKey, apiVersion } = header;
     const login = this.#login;
-    if (login !== null && login.refusal(apiKey, ports.clock.monotonicMs(), frame.length) !== null) return false;
+    const refusal = login?.refusal(apiKey, ports.clock.monotonicMs(), ports.clock.wallMs(), frame.length) ?? null;
+    if (refusal !== null) return false;
     this.#isBusy = true;
     // A client that asks for an unknown version of ApiVersions understands version 0.
     const version = error === ErrorCode.NONE ? apiVersion : 0;

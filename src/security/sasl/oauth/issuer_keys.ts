@@ -3,6 +3,7 @@ import type { IssuerKeysConfig } from '../../../config/oauth_server_config.ts';
 import type { Timer } from '../../../port/clock.ts';
 import type { Log } from '../../../port/log.ts';
 import { OAuthFailure, type FetchedDocument, type KeySet } from '../../../port/oauth.ts';
+import { CLOCK_STEP_MS_MAX } from '../mechanism.ts';
 import { FETCH_INTERVAL_MS, type Fetched } from './key_fetches.ts';
 import type { OAuthPorts } from './oauth_ports.ts';
 
@@ -20,6 +21,7 @@ export class IssuerKeys {
   readonly #fetchDocument: (done: Fetched) => void;
   #keys: KeySet | null = null;
   #confirmedMs = -Infinity;
+  #confirmedWallMs = -Infinity;
   #failures = 0;
   /** Who waits for the fetch that is under way. Null if none is. */
   #waiting: (() => void)[] | null = null;
@@ -53,7 +55,7 @@ export class IssuerKeys {
 
   #verifyNow(token: string, done: (fault: string | null, mayNeedKeys: boolean) => void): void {
     const keys = this.#keys;
-    if (keys === null || this.#ports.clock.monotonicMs() - this.#confirmedMs >= this.#config.ageMsMax) {
+    if (keys === null || this.#ageMs >= this.#config.ageMsMax || this.#hasMissedRefresh) {
       done('this node has no current keys of the issuer', true);
       return;
     }
@@ -63,6 +65,18 @@ export class IssuerKeys {
       else if (verdict === 'unknown key') done('the issuer has no key that fits the token', true);
       else done(verdict === 'valid' ? null : 'the signature of the token is not valid', false);
     });
+  }
+
+  /** Goes by both clocks, because the monotonic one can stand still while the machine is suspended. */
+  get #ageMs(): number {
+    const { clock } = this.#ports;
+    return Math.max(clock.monotonicMs() - this.#confirmedMs, clock.wallMs() - this.#confirmedWallMs);
+  }
+
+  /** Whether a suspended machine has delayed the regular fetch, and none has ended since. */
+  get #hasMissedRefresh(): boolean {
+    const sleptMs = this.#ageMs - (this.#ports.clock.monotonicMs() - this.#confirmedMs);
+    return this.#failures === 0 && sleptMs > CLOCK_STEP_MS_MAX && this.#ageMs >= this.#config.refreshMs;
   }
 
   #fetch(waiting: (() => void)[] = []): void {
@@ -90,9 +104,10 @@ export class IssuerKeys {
       if (this.#failures > 0) this.#log.info('The keys of the OAuth issuer can be fetched again.', { url });
       this.#keys = keys;
       this.#confirmedMs = clock.monotonicMs();
+      this.#confirmedWallMs = clock.wallMs();
       this.#failures = 0;
     } else if (this.#failures++ === 0) {
-      const keptMs = Math.max(0, Math.round(this.#confirmedMs + ageMsMax - clock.monotonicMs()));
+      const keptMs = Math.max(0, Math.round(ageMsMax - this.#ageMs));
       const effect =
         keptMs > 0 ? `The last ones serve for another ${Math.ceil(keptMs / 1000)} s` : 'All tokens are refused';
       this.#log.warn(`The keys of the OAuth issuer cannot be fetched. ${effect}, until that succeeds.`, {

@@ -165,6 +165,25 @@ test('a withdrawn key is refused after the next refresh', async () => {
   assert.match(await outcome(begin, token), /no key/);
 });
 
+test('keys age while the machine is suspended', async (t) => {
+  for (const [hours, isAway, expected] of [
+    [0.5, false, /User:alice/],
+    [2, false, /no key/],
+    [2, true, /User:alice/],
+    [25, true, /no current keys/],
+  ] as const) {
+    await using issuer = await Issuer.start();
+    const thread = new Thread();
+    const begin = await listen(issuer.listenerConfigs, {}, thread);
+    const token = issuer.keys[0]!.token({ exp: now() + 1_000_000 });
+    await thread.pass(1000);
+    issuer.keys = [];
+    if (isAway) issuer.respond = (response) => response.writeHead(503).end();
+    t.mock.method(thread.tools.clock, 'wallMs', () => Date.now() + hours * HOUR_MS);
+    assert.match(await outcome(begin, token), expected);
+  }
+});
+
 test('while the issuer is away its keys serve until their maximum age, and again when it is back', async () => {
   await using issuer = await Issuer.start();
   const thread = new Thread();
