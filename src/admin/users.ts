@@ -1,3 +1,4 @@
+import { hasLostCharacters } from '../config/value.ts';
 import { createDigests } from '../platform/digests.ts';
 import { createEntropy } from '../platform/entropy.ts';
 import { ErrorCode } from '../protocol/errors.ts';
@@ -37,6 +38,7 @@ export async function existingUser(cluster: ClusterClient, name: string): Promis
 /** Creates a user or replaces its password, for all mechanisms. A credential keeps its number of iterations. */
 export async function setPassword(cluster: ClusterClient, name: string, password: string): Promise<ScramUser> {
   if (password === '') throw new AdminError('invalid', 'the password must not be empty');
+  if (hasLostCharacters(password)) throw new AdminError('invalid', 'the password must be entered in UTF-8');
   const bytes = new TextEncoder().encode(withinLimit(password, 'the password'));
   const before = await findUser(cluster, name);
   const credentials: ScramUser['credentials'] = [];

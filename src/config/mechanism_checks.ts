@@ -5,6 +5,7 @@ import { JWKS_URL, readOAuthServer, UNSIGNED } from './oauth_server_config.ts';
 import type { ConfigFindings } from './problems.ts';
 import type { MechanismConfig } from './sasl_config.ts';
 import { isPlaceholder } from './slips.ts';
+import { hasLostCharacters } from './value.ts';
 
 /** Reports what is wrong with the configs of a mechanism on a listener that is bound to `host`. */
 export function checkServerMechanism(
@@ -16,7 +17,7 @@ export function checkServerMechanism(
   const report = (sentences: string[], ...problems: readonly string[]): void => {
     sentences.push(...problems.map((problem) => `on the listener ${listener}, ${problem}`));
   };
-  report(findings.errors, ...placeholdersIn(mechanism));
+  report(findings.errors, ...placeholdersIn(mechanism), ...garbledOptionsIn(mechanism));
   if (mechanism.name === 'PLAIN' && ![...mechanism.options.keys()].some((option) => option.startsWith('user_'))) {
     report(findings.warnings, 'nobody can log in with PLAIN; give its login module user_NAME="PASSWORD" for each user');
   }
@@ -39,8 +40,8 @@ export function checkServerMechanism(
 
 /** Returns what is wrong with the configs of a login. */
 export function problemsOfLogin(login: MechanismConfig): readonly string[] {
-  const placeholders = placeholdersIn(login);
-  if (placeholders.length > 0) return placeholders;
+  const problems = [...placeholdersIn(login), ...garbledOptionsIn(login)];
+  if (problems.length > 0) return problems;
   if (login.name === 'OAUTHBEARER') return readOAuthClient(login).problems;
   return login.name === 'GSSAPI' ? readKerberosClient(login).problems : [];
 }
@@ -51,4 +52,10 @@ function placeholdersIn({ options }: MechanismConfig): string[] {
   if (names.length === 0) return [];
   const remedy = 'write the value, or ${env:NAME} in sasl.jaas.config of a properties file';
   return [`the login module has a \${…} that nothing replaces, in ${names.join(', ')}; ${remedy}`];
+}
+
+function garbledOptionsIn({ options }: MechanismConfig): string[] {
+  return [...options]
+    .filter(([, value]) => hasLostCharacters(value))
+    .map(([name]) => `the option ${name} of the login module must be in UTF-8`);
 }

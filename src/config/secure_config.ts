@@ -1,5 +1,6 @@
 import { isEveryAddress, isWellFormedHost } from './address.ts';
 import type { Findings } from './problems.ts';
+import { hasLostCharacters } from './value.ts';
 import type { ConfigValues } from './values.ts';
 
 /** What a node with `millrace.secure` needs besides the configs that `secure_option.ts` derives. It contains secrets. */
@@ -46,7 +47,9 @@ export function readSecure(values: ConfigValues, findings: Findings): SecureConf
   if (hosts.length > HOSTS_MAX || hosts.some((host) => isEveryAddress(host) || !isWellFormedHost(host))) {
     findings.error(values, HOSTS, `must be up to ${HOSTS_MAX} host names or addresses, without ports and wildcards`);
   }
-  return { secrets, adminPassword: values.textOrNull('millrace.admin.password'), hosts };
+  const adminPassword = values.textOrNull('millrace.admin.password');
+  if (hasLostCharacters(adminPassword ?? '')) findings.error(values, 'millrace.admin.password', 'must be in UTF-8');
+  return { secrets, adminPassword, hosts };
 }
 
 /**

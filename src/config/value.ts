@@ -127,3 +127,11 @@ export function configValueText(key: ConfigKey, text: string): string {
     .map((element) => element.trim())
     .join(',');
 }
+
+/**
+ * Whether a text came from bytes that are not UTF-8, as from a terminal or the environment. Decoding turns all such bytes into
+ * U+FFFD, so many different passwords become the same.
+ */
+export function hasLostCharacters(text: string): boolean {
+  return text.includes('\ufffd');
+}

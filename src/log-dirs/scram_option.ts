@@ -1,4 +1,5 @@
 import { decodeBase64 } from '../base/base64.ts';
+import { hasLostCharacters } from '../config/value.ts';
 import type { MetadataRecord } from '../metadata/records.ts';
 import type { Digests } from '../port/digests.ts';
 import {
@@ -30,6 +31,12 @@ export function scramRecordOf(ports: StoragePorts, digests: Digests, option: str
   if (typeof fields === 'string') return `--add-scram ${mechanism.name}: ${fields}`;
   const record = recordOf(ports, digests, mechanism, fields);
   return typeof record === 'string' ? `--add-scram ${mechanism.name}: ${record}` : record;
+}
+
+/** Returns what is unsafe about valid values of `--add-scram`. */
+export function scramWarnings(options: readonly string[]): string[] {
+  if (!options.some(hasLostCharacters)) return [];
+  return ['--add-scram is not in UTF-8, so other passwords may fit too; use millrace user set-password'];
 }
 
 function readFields(text: string): ReadonlyMap<string, string> | string {

@@ -127,6 +127,10 @@ test("a listener's login module on the command line is not repeated in messages"
   assert.deepEqual(resolveNode(LISTENERS, { commandLine }).commandArguments, ['--config', 'server.properties']);
 });
 
+test('a password that is not in UTF-8 stops the start', () => {
+  assert.match(errorOf(WITH_USERS.replace('hunter2', '\ufffd')), /user_a .* must be in UTF-8/);
+});
+
 test('a password that is still a placeholder stops the start, wherever it was written', () => {
   const refusal = /OUTSIDE, the login module has a \$\{…\} that nothing replaces, in user_a;/;
   for (const placeholder of ['${PASSWORD}', '${vault:hunter2}']) {

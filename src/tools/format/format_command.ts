@@ -4,6 +4,7 @@ import { loadConfig, type StartOptions, type Surroundings } from '../common/star
 import type { Digests } from '../../port/digests.ts';
 import { formatNode, type FormatOutcome, type FormatRequest } from '../../log-dirs/format_node.ts';
 import { directoriesOf } from '../../log-dirs/inspection.ts';
+import { scramWarnings } from '../../log-dirs/scram_option.ts';
 import type { StoragePorts } from '../../log-dirs/storage_ports.ts';
 
 /** The access to the machine that formatting needs. */
@@ -35,6 +36,8 @@ export async function formatCommand(
       'warning: --add-scram has no effect, because the directory of the metadata is formatted already; ' +
         'use millrace user create or millrace user set-password while the node runs\n',
     );
+  } else {
+    for (const warning of scramWarnings(asked.addScram)) output.complain(`warning: ${warning}\n`);
   }
   return 0;
 }

@@ -58,3 +58,8 @@ test('users that are not created, because the directory is formatted already, ar
   deepEqual(again.request, { kind: 'end', exitCode: 0 });
   match(again.complained, /^warning: --add-scram has no effect/);
 });
+
+test('a password that is not in UTF-8 is warned of', async () => {
+  const user = 'SCRAM-SHA-256=[name=a,password=\ufffd]';
+  match((await run(['format', '-g', '-d', join(directory, 'garbled'), '--add-scram', user])).complained, /UTF-8/);
+});
