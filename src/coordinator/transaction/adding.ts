@@ -4,6 +4,7 @@ import {
   answer,
   changed,
   hasMissedNewId,
+  interim,
   isPrepared,
   MARKER_EPOCH,
   WAIT,
@@ -27,7 +28,7 @@ export function decideAdd(current: Transaction | undefined, request: Addition, {
   const errorCode = checkProducer(current, request);
   if (current === undefined || errorCode !== ErrorCode.NONE) return answer(errorCode);
   const isOngoing = current.phase === 'Ongoing';
-  if (isOngoing && current.partitions.hasAll(request.topics)) return answer(ErrorCode.NONE);
+  if (isOngoing && current.partitions.hasAll(request.topics)) return interim(ErrorCode.NONE);
   // No higher epoch would be left for the markers.
   if (!isOngoing && current.producerEpoch === MARKER_EPOCH) return answer(ErrorCode.PRODUCER_FENCED);
   return write(
@@ -41,10 +42,11 @@ export function decideAdd(current: Transaction | undefined, request: Addition, {
 }
 
 /** Decides a verification (KIP-890) up to its partitions. After NONE, those in `current.partitions` are verified. */
-export function decideVerify(current: Transaction | undefined, producer: Producer): Decision {
-  const errorCode = checkProducer(current, producer);
-  const isEnding = errorCode === ErrorCode.NONE && isPrepared(current!);
-  return answer(isEnding ? ErrorCode.CONCURRENT_TRANSACTIONS : errorCode);
+export function decideVerify(current: Transaction | undefined, request: Addition): Decision {
+  const errorCode = checkProducer(current, request);
+  if (current === undefined || errorCode !== ErrorCode.NONE) return answer(errorCode);
+  if (isPrepared(current)) return interim(ErrorCode.CONCURRENT_TRANSACTIONS);
+  return current.partitions.hasAll(request.topics) ? interim(ErrorCode.NONE) : answer(ErrorCode.NONE);
 }
 
 function checkProducer(current: Transaction | undefined, producer: Producer): ErrorCode {

@@ -37,8 +37,10 @@ export type Phase = (typeof PHASES)[number];
 
 /** What the rules make of a request. */
 export type Decision =
-  /** Nothing changes. */
+  /** Nothing changes. A client acts on this for good, so the coordinator first confirms that it has no successor. */
   | { readonly kind: 'answer'; readonly errorCode: ErrorCode }
+  /** Nothing changes, and the client goes on or tries again. The outcome of its transaction is still to be decided. */
+  | { readonly kind: 'interim'; readonly errorCode: ErrorCode }
   /** The request has succeeded once this state is committed. */
   | { readonly kind: 'write'; readonly next: Transaction }
   /** The request is decided again when the transaction is complete. `abort`, if any, is written first. */
@@ -56,6 +58,7 @@ export interface Circumstances {
 }
 
 export const answer = (errorCode: ErrorCode): Decision => ({ kind: 'answer', errorCode });
+export const interim = (errorCode: ErrorCode): Decision => ({ kind: 'interim', errorCode });
 export const write = (next: Transaction): Decision => ({ kind: 'write', next });
 export const WAIT: Decision = { kind: 'wait', abort: null };
 export const NEW_ID: Decision = { kind: 'new id' };

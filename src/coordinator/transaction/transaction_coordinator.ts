@@ -112,10 +112,11 @@ export class TransactionCoordinator implements CoordinatorState<TransactionRecor
     const decision = decide(current, { now: momentNow(clock), level: level(), unusedProducerId });
     switch (decision.kind) {
       case 'answer':
-        // An error too can rest on a record that the log may still reject.
-        return this.store.afterCommit(id, (errorCode) =>
-          respond(errorCode === ErrorCode.NONE ? decision.errorCode : errorAfterOtherWrites(errorCode), current),
-        );
+      case 'interim': {
+        const settled = (errorCode: ErrorCode): void =>
+          respond(errorCode === ErrorCode.NONE ? decision.errorCode : errorAfterOtherWrites(errorCode), current);
+        return decision.kind === 'answer' ? this.store.confirm(settled) : this.store.afterCommit(id, settled);
+      }
       case 'write':
         return this.#write(attempt, decision.next, () => respond(ErrorCode.NONE, decision.next));
       case 'wait':

@@ -73,6 +73,14 @@ export class TransactionStore {
     else this.#context.records.afterWrites(settled);
   }
 
+  /**
+   * Calls `settled` once the latest states are committed, and no other broker can have had newer ones. A coordinator that is
+   * cut off does not know that it was replaced, but it cannot commit a record. So this writes one that changes nothing.
+   */
+  confirm(settled: Settled): void {
+    this.#context.records.write([NO_CHANGE], settled);
+  }
+
   /** Returns the error for a client whose change would pass a limit, and reports it. The end of a transaction passes none. */
   admit(id: string, next: Transaction): ErrorCode {
     const { records, stalls } = this.#context;
@@ -101,6 +109,8 @@ export class TransactionStore {
   }
 }
 
+/** A tombstone for the empty id, which no producer can have. */
+const NO_CHANGE: TransactionRecord = { transactionalId: '', transaction: null };
 const TOO_MANY_PARTITIONS =
   'a transaction cannot add partitions because their list would not fit into one record: write to fewer partitions in a transaction, or raise max.message.bytes of __transaction_state';
 const BUDGET_USED =

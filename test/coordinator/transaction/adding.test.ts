@@ -34,13 +34,17 @@ test('a repeated addition writes nothing, and shares the fate of the first', () 
   assert.equal(machine.state(), 'Empty 100/0');
 });
 
-test('a verification does not wait for the records of other ids', () => {
+test('a verification waits for the records of other ids only if it fails', () => {
   const machine = new TransactionMachine();
   const producer = machine.begin();
   machine.holdsAppends = true;
   machine.init(null, { id: 'other' });
-  const topics = [{ name: 'orders', partitions: [0, 1] }];
-  assert.equal(machine.add(producer, topics, { verifyOnly: true }).error, 'NONE TRANSACTION_ABORTABLE');
+  assert.equal(machine.add(producer, ORDERS, { verifyOnly: true }).error, 'NONE');
+  const failing = machine.add(producer, [{ name: 'orders', partitions: [0, 1] }], { verifyOnly: true });
+  assert.equal(failing.error, 'waits');
+  machine.holdsAppends = false;
+  machine.turn();
+  assert.equal(failing.error, 'NONE TRANSACTION_ABORTABLE');
 });
 
 test('a transaction that is ending verifies nothing', () => {
@@ -56,7 +60,7 @@ test('bad requests change nothing', () => {
   const machine = new TransactionMachine();
   const fenced = machine.init();
   const producer = machine.init();
-  const end = machine.log.endOffset;
+  const stored = machine.values();
   assert.equal(machine.add(fenced).error, 'PRODUCER_FENCED');
   assert.equal(machine.add(fenced, ORDERS, { version: 1 }).error, 'INVALID_PRODUCER_EPOCH');
   assert.equal(machine.addOffsets(fenced, 'a', 1).error, 'INVALID_PRODUCER_EPOCH');
@@ -73,7 +77,7 @@ test('bad requests change nothing', () => {
   }
   const internal = [{ name: '__consumer_offsets', partitions: [0] }];
   assert.equal(machine.add(producer, internal, { version: 3 }).error, 'TOPIC_AUTHORIZATION_FAILED');
-  assert.equal(machine.log.endOffset, end);
+  assert.deepEqual(machine.values(), stored);
 });
 
 test('a transaction takes 100,000 partitions in one request', () => {

@@ -66,14 +66,14 @@ test('a producer raises its own epoch once, however often it asks', () => {
 test('bad requests change nothing', () => {
   const machine = new TransactionMachine({ timeoutMsMax: 60_000 });
   machine.begin();
-  const end = machine.log.endOffset;
+  const stored = machine.values();
   for (const timeoutMs of [0, -1, 60_001]) {
     assert.equal(machine.init(null, { timeoutMs }).error, 'INVALID_TRANSACTION_TIMEOUT');
   }
   for (const id of ['', '\udcff'.repeat(11_000)]) assert.equal(machine.init(null, { id }).error, 'INVALID_REQUEST');
   assert.equal(machine.init({ producerId: 100n, producerEpoch: -1 }).error, 'INVALID_REQUEST');
   assert.equal(machine.init({ producerId: 100n, producerEpoch: 9 }).error, 'PRODUCER_FENCED');
-  assert.equal(machine.log.endOffset, end);
+  assert.deepEqual(machine.values(), stored);
 });
 
 for (const level of [0, 1, 2]) {

@@ -268,8 +268,10 @@ export class TransactionMachine {
     });
   }
 
+  /** Returns the stored states. It skips the tombstones of the empty id, and throws for any other. */
   values(from = 0): TransactionLogValue[] {
-    return this.records(from).map(({ value }) => {
+    const changes = this.records(from).filter(({ key, value }) => value !== null || key.some((byte) => byte !== 0));
+    return changes.map(({ value }) => {
       const reader = readerOf(value!);
       return codecOf(transactionLogValue).decode(reader, reader.int16())!;
     });

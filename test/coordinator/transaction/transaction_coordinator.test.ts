@@ -213,7 +213,7 @@ test('under any faults, responses and markers agree with the log, and every tran
           if (reply.error === 'NONE') succeeded(reply);
         }
         for (const { marker, topics } of machine.sending) {
-          const last = machine.values(-1).at(-1)!;
+          const last = machine.values().at(-1)!;
           const { producerId, producerEpoch: epoch, isCommit } = marker();
           assert.deepEqual(
             [last.transactionStatus, last.producerId, last.producerEpoch],

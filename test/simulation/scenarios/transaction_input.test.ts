@@ -3,14 +3,19 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '../../../src/protocol/errors.ts';
 import * as wire from '../../processes/transaction_exchanges.ts';
-import { logEndOf } from '../checkers/replica_comparison.ts';
 import { GROUP, TOPIC, TransactionScenario } from './transaction_scenario.ts';
 
 const { INVALID_PRODUCER_ID_MAPPING, NONE, UNKNOWN_TOPIC_OR_PARTITION } = ErrorCode;
+const EMPTY_ID = '\0\0\0\0';
 
-function logEnds(scenario: TransactionScenario): number[] {
-  const names = [`${wire.TRANSACTIONS}-0`, `${wire.OFFSETS}-0`, ...scenario.partitions.map((at) => `${TOPIC}-${at}`)];
-  return scenario.nodes.all.flatMap((node) => names.map((name) => logEndOf(node, name)));
+/** Returns the records of all replicas, except those by which the coordinator confirms that it leads. */
+function contents(scenario: TransactionScenario): unknown[] {
+  const batches = scenario.nodes.all.flatMap((node) => [
+    ...scenario.stored(node, wire.TRANSACTIONS),
+    ...scenario.stored(node, wire.OFFSETS),
+    ...scenario.partitions.flatMap((at) => scenario.stored(node, TOPIC, at)),
+  ]);
+  return batches.flatMap(({ records }) => records).filter(({ key, value }) => key !== EMPTY_ID || value !== null);
 }
 
 function tally(codes: readonly number[]): Record<number, number> {
@@ -20,7 +25,7 @@ function tally(codes: readonly number[]): Record<number, number> {
 }
 
 for (const protocol of [1, 2] as const) {
-  test(`unknown and expired producers, bad time-outs and unknown topics write nothing in version ${protocol}`, () => {
+  test(`unknown and expired producers, bad time-outs and unknown topics change nothing in version ${protocol}`, () => {
     const lines = [
       'transactional.id.expiration.ms=5000',
       'transaction.remove.expired.transaction.cleanup.interval.ms=1000',
@@ -36,7 +41,7 @@ for (const protocol of [1, 2] as const) {
     scenario.poll('the unused id expires', hasExpired);
     scenario.finish();
 
-    const before = logEnds(scenario);
+    const before = contents(scenario);
     const refuses = (exchange: wire.Exchange, errorCode: ErrorCode): void =>
       assert.equal(scenario.ask(exchange, []).errorCode, errorCode, exchange.call.request.name);
     const strangers = [expired, { ...expired, transactionalId: 'unknown' }, { ...open, producerId: 999_999n }];
@@ -55,15 +60,15 @@ for (const protocol of [1, 2] as const) {
     const misdirected = wire.producing(open, 'unknown', 0, wire.batchOf(open, 0, ['bad', 'bad'], 0));
     refuses({ ...misdirected, topic: TOPIC }, UNKNOWN_TOPIC_OR_PARTITION);
     scenario.world.runFor(1000);
-    assert.deepEqual(logEnds(scenario), before);
+    assert.deepEqual(contents(scenario), before);
 
     scenario.end(open, true);
     scenario.finish();
-    const ended = logEnds(scenario);
+    const ended = contents(scenario);
     refuses(wire.ending(open, true), NONE);
     refuses(wire.ending(open, false), ErrorCode.INVALID_TXN_STATE);
     scenario.shows(['first', 'second']);
-    assert.deepEqual(logEnds(scenario), ended);
+    assert.deepEqual(contents(scenario), ended);
   });
 }
 

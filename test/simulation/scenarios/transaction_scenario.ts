@@ -120,9 +120,9 @@ export class TransactionScenario implements Disposable {
   }
 
   /** Sends a request once. The result is undefined until it is there, and null if the request is lost. */
-  send<Result extends Outcome>(exchange: Exchange<Result>): { readonly result?: Result | null } {
+  send<Result extends Outcome>(exchange: Exchange<Result>, to?: SimNode): { readonly result?: Result | null } {
     const { topic, partition, call, body } = exchange;
-    const leader = this.leader(topic, typeof partition === 'string' ? 0 : partition);
+    const leader = to ?? this.leader(topic, typeof partition === 'string' ? 0 : partition);
     if (leader === undefined) return { result: null };
     const sent: { result?: Result | null } = {};
     const answered = (response: unknown): void => {

@@ -1,0 +1,55 @@
+/** I7, I17: a transaction coordinator is cut off and replaced, but does not know it. Clients can still reach it. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import * as wire from '../../processes/transaction_exchanges.ts';
+import { TOPIC, TransactionScenario } from './transaction_scenario.ts';
+
+const FORMER = 2;
+
+function cutOffCoordinator(scenario: TransactionScenario): void {
+  const others = [1, 3, 4].map((id) => scenario.node(id).host);
+  scenario.internet.partition([scenario.node(FORMER).host], others);
+  scenario.until('another broker coordinates', () => scenario.leader(wire.TRANSACTIONS) === scenario.node(3));
+}
+
+/** Checks that the former coordinator's response makes a client try again. */
+function assertRetriable(scenario: TransactionScenario, exchange: wire.Exchange): void {
+  const sent = scenario.send(exchange, scenario.node(FORMER));
+  scenario.until('the former coordinator responds', () => sent.result !== undefined);
+  const { errorCode } = sent.result!;
+  assert.ok(wire.PASSING.includes(errorCode), `${exchange.call.request.name} got the code ${errorCode}`);
+}
+
+test('a former coordinator does not confirm a commit because it takes it for a retry of the last one', () => {
+  using scenario = new TransactionScenario({ replicas: [[2, 3, 4]] });
+  const producer = scenario.init('writer', 1);
+  scenario.write(producer, 'first');
+  scenario.end(producer, true);
+  cutOffCoordinator(scenario);
+  scenario.write(producer, 'second');
+  assertRetriable(scenario, wire.ending(producer, true));
+  scenario.end(producer, true);
+  scenario.finish();
+  scenario.shows(['first', 'second']);
+});
+
+for (const protocol of [1, 2] as const) {
+  test(`a former coordinator fails no producer of version ${protocol} that has gone on with its successor`, () => {
+    using scenario = new TransactionScenario({ replicas: [[2, 3, 4]] });
+    const continuing = scenario.init('continuing', protocol);
+    scenario.init('restarted', protocol);
+    cutOffCoordinator(scenario);
+    scenario.write(continuing, 'first');
+    const next = scenario.end(continuing, true);
+    for (const producer of [scenario.init('restarted', protocol), scenario.init('new', protocol), next]) {
+      if (protocol === 1) scenario.must(wire.addingPartitions(producer, TOPIC, [0]));
+      const producing = scenario.producing(producer, 0, ['key', producer.transactionalId]);
+      assertRetriable(scenario, producing);
+      scenario.must(producing);
+      assertRetriable(scenario, wire.ending(producer, true));
+      scenario.end(producer, true);
+    }
+    scenario.finish();
+    scenario.shows(['first', 'restarted', 'new', 'continuing']);
+  });
+}
