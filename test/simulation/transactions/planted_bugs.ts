@@ -31,7 +31,7 @@ export const transactionBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  bug('successor-does-nothing', 4, 'a new coordinator does not take over the open transactions', HANGS, () =>
+  bug('successor-does-nothing', 1, 'a new coordinator does not take over the open transactions', HANGS, () =>
     replaceMethod(TransactionCoordinator.prototype, 'loaded', () => () => {}),
   ),
   bug('time-out-forgotten', 2, 'an ongoing transaction has no time-out', HANGS, () =>
@@ -44,7 +44,7 @@ export const transactionBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  bug('late-end-accepted', 40, 'in version 2, an EndTxn of the epoch before ends the next transaction', ATOMICITY, () =>
+  bug('late-end-accepted', 26, 'in version 2, an EndTxn of the epoch before ends the next transaction', ATOMICITY, () =>
     changeDecisions((decide) => (current, at) => {
       const decision = decide(current, at);
       if (decision.kind !== 'answer' || current?.phase !== 'Ongoing' || current.version < 2) return decision;
