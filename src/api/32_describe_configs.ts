@@ -1,5 +1,5 @@
 import { topicNameProblem } from '../metadata/topic_names.ts';
-import { configResourceType } from '../metadata/configs_image.ts';
+import { BROKER_LOGGER, configResourceType, KNOWN_RESOURCE_TYPES } from '../metadata/configs_image.ts';
 import { codecOf } from '../protocol/codec.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import {
@@ -37,7 +37,7 @@ export const describeConfigsHandler: ApiHandler = {
     const { written, nodeId } = host.node;
     const descriptions = new ConfigDescriptions(written, host.image.configs.ofBroker(nodeId));
     // Like Kafka, rejects all resources if one of them has an unknown type.
-    const areKnown = body.resources.every(({ resourceType }) => RESOURCE_TYPES.has(resourceType));
+    const areKnown = body.resources.every(({ resourceType }) => KNOWN_RESOURCE_TYPES.has(resourceType));
     const results = listOf(body.resources.length, (index) => {
       const resource = body.resources[index]!;
       if (!areKnown) {
@@ -143,8 +143,3 @@ class Rejection {
     this.message = message;
   }
 }
-
-/** `ConfigResource.Type` on the wire. The metadata log holds no configs of this type. */
-export const BROKER_LOGGER = 8;
-
-const RESOURCE_TYPES: ReadonlySet<number> = new Set([...Object.values(configResourceType), BROKER_LOGGER]);

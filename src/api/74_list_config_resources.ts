@@ -1,4 +1,4 @@
-import { configResourceType } from '../metadata/configs_image.ts';
+import { BROKER_LOGGER, configResourceType, KNOWN_RESOURCE_TYPES } from '../metadata/configs_image.ts';
 import { codecOf } from '../protocol/codec.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import {
@@ -6,7 +6,6 @@ import {
   listConfigResourcesResponse,
 } from '../protocol/schema/74_list_config_resources.ts';
 import { Operation } from '../security/authorizer/operations.ts';
-import { BROKER_LOGGER } from './32_describe_configs.ts';
 import { clusterDenial } from './denials.ts';
 import type { ApiHandler, ApiHost } from './host.ts';
 import type { Request } from './request.ts';
@@ -30,9 +29,9 @@ export const listConfigResourcesHandler: ApiHandler = {
   handle(request: Request, host: ApiHost): void {
     const body = codecOf(listConfigResourcesRequest).decode(host.body(request), request.apiVersion);
     if (body === null) return host.closeConnection(request, 'a malformed ListConfigResources request');
-    const all = request.apiVersion === 0 ? [configResourceType.clientMetrics] : ALL_TYPES;
+    const all = request.apiVersion === 0 ? [configResourceType.clientMetrics] : KNOWN_RESOURCE_TYPES;
     const types = new Set(body.resourceTypes.length === 0 ? all : body.resourceTypes);
-    const areKnown = [...types].every((type) => ALL_TYPES.includes(type));
+    const areKnown = [...types].every((type) => KNOWN_RESOURCE_TYPES.has(type));
     const errorCode =
       clusterDenial(request, host, Operation.DescribeConfigs) ||
       (areKnown ? ErrorCode.NONE : ErrorCode.UNSUPPORTED_VERSION);
@@ -60,5 +59,3 @@ function resourcesOf(resourceType: number, { image, node }: ApiHost): ListedReso
         .map(({ name: resourceName }) => ({ resourceName, resourceType }));
   }
 }
-
-const ALL_TYPES: readonly number[] = [...Object.values(configResourceType), BROKER_LOGGER];

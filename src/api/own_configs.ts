@@ -4,6 +4,7 @@ import {
   ConfigManager,
   deniedChange,
   malformedResources,
+  outcomeOf,
   type PlannedConfigs,
   type ResourceOutcome,
   type WholeConfigs,
@@ -11,10 +12,9 @@ import {
 import { ConfigValidation } from '../controller/config_validation.ts';
 import { kafkaBrokers } from '../controller/kafka_brokers.ts';
 import { kafkaTiering } from '../controller/tiered_topics.ts';
-import { CLUSTER_DEFAULT, configResourceType } from '../metadata/configs_image.ts';
+import { CLUSTER_DEFAULT, configResourceType, KNOWN_RESOURCE_TYPES } from '../metadata/configs_image.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import { Rights } from '../security/authorizer/rights.ts';
-import { BROKER_LOGGER } from './32_describe_configs.ts';
 import type { CheckedHere } from './forwarded_call.ts';
 import type { ApiHost } from './host.ts';
 import type { Request } from './request.ts';
@@ -52,15 +52,16 @@ export function checkOwnConfigs<R extends WholeConfigs>(
   const malformed = malformedResources(body.resources);
   for (const resource of body.resources) {
     const { resourceType, resourceName } = resource;
-    // A controller of Apache Kafka relies on brokers to reject these. It may resign, or never respond.
-    if (malformed.has(resource) || !KNOWN_TYPES.has(resourceType)) checked.push(resource);
+    const fault = malformed.get(resource);
+    // A controller of Apache Kafka relies on brokers to reject malformed and unknown resources. It may resign, or never respond.
+    if (fault !== undefined) refused.set(resource, outcomeOf(resource, fault));
+    else if (!KNOWN_RESOURCE_TYPES.has(resourceType)) checked.push(resource);
     else if (resourceType !== configResourceType.broker) continue;
     else if (isAtController || !/^\d{1,10}$/.test(resourceName)) {
       if (ofKafka.includes(resourceName)) checked.push(resource);
     } else if (Number(resourceName) === host.node.nodeId) checked.push(resource);
     else refused.set(resource, ofOtherBroker(resource, host.node.nodeId, rights));
   }
-  // One plan for all rejects repetitions, each of which would resolve the whole configuration and read its stores.
   for (const [at, outcome] of plan(configsOf(host, rights), checked).outcomes.entries()) {
     if (outcome.errorCode !== ErrorCode.NONE) refused.set(checked[at]!, outcome);
   }
@@ -76,15 +77,15 @@ export function checkOwnConfigs<R extends WholeConfigs>(
   };
 }
 
-function ofOtherBroker({ resourceType, resourceName }: WholeConfigs, nodeId: number, rights: Rights): ResourceOutcome {
-  const { errorCode, message } = deniedChange({ resourceType, resourceName }, rights) ?? {
+function ofOtherBroker(resource: WholeConfigs, nodeId: number, rights: Rights): ResourceOutcome {
+  const rejection = deniedChange(resource, rights) ?? {
     errorCode: ErrorCode.INVALID_REQUEST,
-    message: `Unexpected broker id, expected ${nodeId} but received ${resourceName}`,
+    message: `Unexpected broker id, expected ${nodeId} but received ${resource.resourceName}`,
   };
-  return { resourceType, resourceName, errorCode, errorMessage: message };
+  return outcomeOf(resource, rejection);
 }
 
-/** Returns a manager that knows the start file of this node. It is used only for brokers and invalid resources. */
+/** Returns a manager that knows the start file of this node. It is used only for brokers and unknown types. */
 function configsOf({ image, node }: ApiHost, rights: Rights): ConfigManager {
   const { nodeId, written } = node;
   return new ConfigManager({
@@ -107,5 +108,3 @@ function configsOf({ image, node }: ApiHost, rights: Rights): ConfigManager {
     eligibleReplicas: { clear: () => [] },
   });
 }
-
-const KNOWN_TYPES: ReadonlySet<number> = new Set([...Object.values(configResourceType), BROKER_LOGGER]);

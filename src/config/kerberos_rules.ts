@@ -1,5 +1,5 @@
 import { applyReplacement, compileReplacement, matchesWhole } from './principal_rules.ts';
-import { InvalidValue } from './value.ts';
+import { hasLostCharacters, InvalidValue } from './value.ts';
 
 /** An element of `sasl.kerberos.principal.to.local.rules`. Returns the user name, or null if it does not apply. */
 export type KerberosRule = (name: KerberosName, defaultRealm: string | null) => string | null;
@@ -19,8 +19,8 @@ export function localNameOf(
 ): string | null {
   const [, primary, instance, realm] = PRINCIPAL.exec(principal) ?? [];
   if (primary === undefined || realm === undefined) return null;
-  // Decoding turns all bytes that are not UTF-8 into this character, so different principals would get one name.
-  if (principal.includes('\ufffd')) return null;
+  // Different principals would get one name.
+  if (hasLostCharacters(principal)) return null;
   const name = instance === undefined ? [realm, primary] : [realm, primary, instance];
   for (const rule of rules) {
     const user = rule(name, defaultRealm);

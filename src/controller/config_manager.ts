@@ -1,6 +1,7 @@
 import { MIN_INSYNC_KEY, STORED_REPLICAS_KEY } from '../config/replica_defaults.ts';
 import { textToStore } from '../config/stored_value.ts';
 import {
+  BROKER_LOGGER,
   CLUSTER_DEFAULT,
   configResourceType,
   type ConfigResourceType,
@@ -112,12 +113,9 @@ export class ConfigManager {
     const outcomes: ResourceOutcome[] = [];
     const records: MetadataRecord[] = [];
     for (const resource of resources) {
-      const { resourceType, resourceName } = resource;
       const decided = malformed.get(resource) ?? this.#decide(resource, changesOf);
       if (Array.isArray(decided)) for (const record of decided) records.push(record);
-      const rejection = Array.isArray(decided) ? null : decided;
-      const errorCode = rejection?.errorCode ?? ErrorCode.NONE;
-      outcomes.push({ resourceType, resourceName, errorCode, errorMessage: rejection?.message ?? null });
+      outcomes.push(outcomeOf(resource, Array.isArray(decided) ? null : decided));
     }
     return { outcomes, records };
   }
@@ -218,8 +216,14 @@ export function deniedChange(
   }
 }
 
-/** The type of resource for the levels of loggers. */
-const BROKER_LOGGER = 8;
+/** Returns the entry of a resource in the response. Without a rejection, it reports success. */
+export function outcomeOf(
+  { resourceType, resourceName }: WholeConfigs,
+  rejection: ConfigRejection | null,
+): ResourceOutcome {
+  const errorCode = rejection?.errorCode ?? ErrorCode.NONE;
+  return { resourceType, resourceName, errorCode, errorMessage: rejection?.message ?? null };
+}
 
 /** Returns the resources of a request that are invalid in any cluster, with the reasons. */
 export function malformedResources(resources: readonly WholeConfigs[]): Map<WholeConfigs, ConfigRejection> {

@@ -11,6 +11,12 @@ export const configResourceType = {
 
 export type ConfigResourceType = (typeof configResourceType)[keyof typeof configResourceType];
 
+/** The type of resource for the levels of loggers. The metadata holds no configs of this type. */
+export const BROKER_LOGGER = 8;
+
+/** The types of resources that a request can name. */
+export const KNOWN_RESOURCE_TYPES: ReadonlySet<number> = new Set([...Object.values(configResourceType), BROKER_LOGGER]);
+
 /** Name of the `broker` resource that holds the defaults for all brokers (KIP-226). */
 export const CLUSTER_DEFAULT = '';
 

@@ -1,6 +1,6 @@
 import { ErrorCode } from '../../protocol/errors.ts';
 import { Operation, Resource } from '../../security/authorizer/operations.ts';
-import { hasOutlivedToken } from '../../security/sasl/server_login.ts';
+import { hasExpired } from '../../security/sasl/server_login.ts';
 import { clusterDenial, denial, mayOnCluster } from '../denials.ts';
 import type { ApiHost } from '../host.ts';
 import type { Request } from '../request.ts';
@@ -38,8 +38,7 @@ export function hideNewlyDenied(plan: FetchPlan, request: Request, host: ApiHost
 
 /** Whether the client may still read a partition of the plan. */
 export function mayStillRead(plan: FetchPlan, at: number, request: Request, host: ApiHost): boolean {
-  const loggedIn = request.origin.login?.loggedIn;
-  if (host.nowMs >= (loggedIn?.expiresMs ?? Infinity) || hasOutlivedToken(loggedIn, host.wallMs)) return false;
+  if (hasExpired(request.origin.login?.loggedIn, host.nowMs, host.wallMs)) return false;
   return !host.authorizer.isEnabled || mayFetch(plan.topics[plan.topicOf[at]!]!, plan.replicaId, request, host);
 }
 

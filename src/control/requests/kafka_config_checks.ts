@@ -6,7 +6,7 @@ import { findBrokerKey } from '../../config/listener_keys.ts';
 import type { NodeConfig } from '../../config/node_config.ts';
 import { Call } from '../../calls/table.ts';
 import { changedValue } from '../../controller/config_changes.ts';
-import { deniedChange, type ResourceChange, type WholeConfigs } from '../../controller/config_manager.ts';
+import { deniedChange, outcomeOf, type ResourceChange, type WholeConfigs } from '../../controller/config_manager.ts';
 import type { ConfigRejection } from '../../controller/config_validation.ts';
 import {
   changesInDoubt,
@@ -89,20 +89,17 @@ export class KafkaConfigChecks {
         changesInDoubt(this.#image, this.#config.written, one.resourceName, after(one)).length > 0;
       // Kafka validates each resource against the present configs, so nobody would check them together.
       const hasBothLayers = left > 1 && !names.has(CLUSTER_DEFAULT);
-      let isUncheckable: boolean | undefined;
+      // The question goes in the name of this node, so the client's permission comes first. It is one for all brokers.
+      const rejectionOfAll =
+        deniedChange(unchecked[0]!, rights) ??
+        (isBusy ? BUSY : null) ??
+        (hasBothLayers && unchecked.some(isInDoubt) ? BOTH_LAYERS : null);
       for (const resource of unchecked) {
-        const { resourceType, resourceName } = resource;
         const checked: Checked = (rejection) => {
-          if (rejection !== null) {
-            const { errorCode, message: errorMessage } = rejection;
-            refused.set(resourceName, { resourceType, resourceName, errorCode, errorMessage });
-          }
+          if (rejection !== null) refused.set(resource.resourceName, outcomeOf(resource, rejection));
           if (--left === 0) finish();
         };
-        // The question goes in the name of this node, so the client's own permission comes first.
-        const rejection = deniedChange(resource, rights) ?? (isBusy ? BUSY : null);
-        if (rejection !== null) checked(rejection);
-        else if ((isUncheckable ??= hasBothLayers && unchecked.some(isInDoubt))) checked(BOTH_LAYERS);
+        if (rejectionOfAll !== null) checked(rejectionOfAll);
         else this.#check(api, resource, after(resource), checked);
       }
     };

@@ -21,8 +21,13 @@ export interface LoggedIn {
   readonly mechanism: string;
   /** Monotonic time from which on the client must log in again. Infinity if it need not. */
   readonly expiresMs: number;
-  /** When its token expires. Infinity without a token. */
+  /** When its token expires, including any clock skew that admitted it. Infinity without a token. */
   readonly expiresWallMs: number;
+}
+
+/** Whether the client must log in again. False without a login. */
+export function hasExpired(loggedIn: LoggedIn | null | undefined, nowMs: number, wallMs: number): boolean {
+  return nowMs >= (loggedIn?.expiresMs ?? Infinity) || hasOutlivedToken(loggedIn, wallMs);
 }
 
 /**
@@ -105,8 +110,7 @@ export class ServerLogin {
   /** Returns why the connection must be closed instead of serving this request, or null. Call it once for a request. */
   refusal(apiKey: number, nowMs: number, wallMs: number, frameBytes: number): string | null {
     if (this.#stage === 'complete') {
-      const holds = nowMs < this.#loggedIn!.expiresMs && !hasOutlivedToken(this.#loggedIn, wallMs);
-      if (holds || apiKey === ApiKey.SaslHandshake) return null;
+      if (!hasExpired(this.#loggedIn, nowMs, wallMs) || apiKey === ApiKey.SaslHandshake) return null;
       return 'its SASL session has expired, and the client has not logged in again';
     }
     if (this.#stage === 'failed') return 'a request after a failed login';

@@ -1,5 +1,6 @@
 import { decodeBase64, encodeBase64 } from '../../../base/base64.ts';
 import type { ClaimRules } from '../../../config/oauth_server_config.ts';
+import { hasLostCharacters } from '../../../config/value.ts';
 import type { JsonObject } from '../../../port/oauth.ts';
 import type { TextCoding } from './oauth_ports.ts';
 
@@ -51,8 +52,8 @@ export function faultOfClaims(claims: JsonObject, rules: ClaimRules, nowWallMs: 
   // Such names would change on their way to another thread or node, and get the rights of another user there.
   if (!user.isWellFormed()) return 'the name in the token has half of a surrogate pair';
   if (user.length > NAME_LENGTH_MAX) return `the name in the token is longer than ${NAME_LENGTH_MAX} characters`;
-  // Decoding turns all invalid bytes into this character, so different users would get one name.
-  if (user.includes('\ufffd')) return 'the name in the token is not valid UTF-8, or contains U+FFFD';
+  // Different users would get one name.
+  if (hasLostCharacters(user)) return 'the name in the token is not valid UTF-8, or contains U+FFFD';
   if (rules.issuer !== null && claims['iss'] !== rules.issuer) {
     return 'the issuer of the token is not sasl.oauthbearer.expected.issuer';
   }
