@@ -57,6 +57,8 @@ export class FollowerPartition {
   isElectable = true;
   /** True if the leader is Apache Kafka or an older Millrace, which keep no tombstones and markers for a missing replica. */
   hasOlderLeader = false;
+  /** True while the partition is being reassigned. Other replicas can be deleted as soon as this one is in sync. */
+  isMoving = false;
   failure: LogFailure | null = null;
   /** True if the follower is in the shard's list of partitions that must commit in this turn. */
   isTouched = false;
@@ -102,10 +104,14 @@ export class FollowerPartition {
     this.#probe = new EndProbe(this, records);
     this.#host = host;
     log.producers.highWatermarkMoved(this.highWatermark);
-    // The log may have records that could not be synced, from the time when this node led. `retrySync` does it.
-    this.#isSyncPostponed = isDurable && this.#mustSync();
-    this.#isBusy = this.#isSyncPostponed;
+    if (isDurable) this.syncBeforeFirstFetch();
     this.#publish();
+  }
+
+  /** Waits for `retrySync` if a sync is due. The log can have unsynced records from a former leader or process. */
+  syncBeforeFirstFetch(): void {
+    this.#isSyncPostponed = this.#mustSync();
+    this.#isBusy = this.#isSyncPostponed;
   }
 
   /** While this is true, nothing can be appended or truncated, and the next fetch must wait. */
@@ -358,7 +364,9 @@ export class FollowerPartition {
   /** As for a leader, `flush.messages` can demand a sync too. */
   #mustSync(): boolean {
     const { log } = this;
-    return this.#isDurable ? log.recoveryPoint < log.logEndOffset : log.isFlushDueByMessages;
+    // The next fetch can end the move. Without a sync, even the oldest records could then be only in the page cache.
+    const mayEndMove = this.isMoving && !this.isElectable && !this.isBehind;
+    return this.#isDurable || mayEndMove ? log.recoveryPoint < log.logEndOffset : log.isFlushDueByMessages;
   }
 
   /** @param rejection why only a part of the last response could be written, or null */

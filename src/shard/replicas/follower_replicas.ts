@@ -57,6 +57,7 @@ export class FollowerReplicas implements FollowerHost {
     const { identity, leadership, row } = replica;
     const { leaderEpoch, isr, eligibleLeaderReplicas = [] } = leadership;
     const { nodeId } = this.#options.config;
+    const isNew = replica.follower === null;
     if (replica.follower === null) {
       replica.follower = new FollowerPartition(
         identity.slot,
@@ -75,6 +76,8 @@ export class FollowerReplicas implements FollowerHost {
     }
     replica.follower.isElectable = isr.includes(nodeId) || eligibleLeaderReplicas.includes(nodeId);
     replica.follower.hasOlderLeader = leadership.hasOlderLeader === true;
+    replica.follower.isMoving = leadership.isMoving === true;
+    if (isNew && replica.follower.isMoving) replica.follower.syncBeforeFirstFetch();
     this.#options.fetchers.follow(replica, replica.follower);
   }
 

@@ -237,6 +237,7 @@ export class MetadataApplier implements MetadataChanges {
     return {
       isLeader,
       hasOlderLeader,
+      isMoving: assigned.addingReplicas.length + assigned.removingReplicas.length > 0,
       leader,
       leaderEpoch,
       partitionEpoch,

@@ -132,9 +132,9 @@ export class FollowingShard {
   }
 
   /** The metadata says that the leader has a new epoch. */
-  follow(leaderEpoch: number, isInSync = true): void {
+  follow(leaderEpoch: number, isInSync = true, isMoving = false): void {
     this.leader.leaderEpoch = leaderEpoch;
-    this.replica.leadership = this.#leadership(leaderEpoch, isInSync);
+    this.replica.leadership = { ...this.#leadership(leaderEpoch, isInSync), isMoving };
     this.followers.follow(this.replica, { publish: () => this.machine.publish(this.replica.log!) });
     this.#wake();
   }

@@ -22,6 +22,33 @@ test('a follower copies the log of its leader, and goes on fetching', () => {
   assert.deepEqual([idle.topics, idle.forgottenTopicsData], [[], []], 'nothing has changed, so nothing is said');
 });
 
+test('I1: the new replica of a move syncs its copy before it can join the ISR, and only then', () => {
+  const syncedUpTo = ({ isInSync = false, isMoving = true, highWatermark = 4 }): number => {
+    const shard = new FollowingShard();
+    shard.follow(2, isInSync, isMoving);
+    shard.leader.batches = [batchAt(0, 1), batchAt(2, 1)];
+    shard.leader.highWatermark = highWatermark;
+    shard.catchUp();
+    return shard.replica.log!.recoveryPoint;
+  };
+  assert.deepEqual([{}, { isInSync: true }, { isMoving: false }, { highWatermark: 6 }].map(syncedUpTo), [4, 0, 0, 0]);
+});
+
+test('I1: the new replica of a move syncs what a former process has copied before it fetches', () => {
+  const shard = new FollowingShard();
+  const { leader, replica, machine } = shard;
+  leader.batches = [batchAt(0, 1)];
+  shard.catchUp();
+  shard.followers.end(replica, () => {});
+  shard.follow(2, false, true);
+  assert.equal(replica.follower!.isBusy, true);
+  replica.follower!.retrySync();
+  machine.world.runFor(1000);
+  assert.equal(replica.log!.recoveryPoint, 2);
+  leader.batches.push(batchAt(2, 2));
+  shard.catchUp();
+});
+
 test('KIP-101: records that the new leader does not have are replaced by its own', () => {
   const shard = new FollowingShard();
   const { leader } = shard;
