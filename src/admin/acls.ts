@@ -18,6 +18,16 @@ export async function listAcls(cluster: ClusterClient): Promise<Page<Acl>> {
   return wholePage(acls, aclKey);
 }
 
+/** Returns the names of topics that have ACLs. A prefix ends with `*`. */
+export async function topicsWithAcls(cluster: ClusterClient): Promise<string[]> {
+  const resourceTypeFilter = FIRST_CODE + RESOURCE_TYPES.indexOf('topic');
+  const response = await cluster.askAny(DESCRIBE_ACLS, { ...EVERY_ACL, resourceTypeFilter });
+  check(response, 'the ACLs');
+  return response.resources.map(({ resourceName, patternType }) =>
+    PATTERNS[patternType - FIRST_PATTERN] === 'prefixed' ? `${resourceName}*` : resourceName,
+  );
+}
+
 /** Creates those of the ACLs that do not exist yet. */
 export async function createAcls(cluster: ClusterClient, acls: Acl[]): Promise<{ acls: Acl[] }> {
   for (const { principal } of acls) {

@@ -1,8 +1,10 @@
 import { PartitionTally } from '../base/partition_tally.ts';
 import type { MetadataResponse } from '../protocol/schema/03_metadata.ts';
 import { ErrorCode } from '../protocol/errors.ts';
-import { accepted, AdminError } from './admin_error.ts';
+import { topicsWithAcls } from './acls.ts';
+import { accepted, AdminError, orFailure } from './admin_error.ts';
 import type { ClusterClient } from './cluster_client.ts';
+import { batchesOf } from './lists.ts';
 import type { MissingNode } from './shapes/common.ts';
 import type { PartitionChoice } from './shapes/reassignments.ts';
 import type { TopicPartition } from './shapes/topics.ts';
@@ -36,8 +38,19 @@ export async function existingTopics(
 
 /** Whether lists of topics and offsets may be incomplete. They omit what the user may not describe, without an error. */
 export async function mayHideTopics(cluster: ClusterClient): Promise<boolean> {
-  const [wildcard] = (await cluster.metadata(['*'])).topics;
-  return wildcard?.errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+  const deniesAny = async (names: readonly string[]): Promise<boolean> =>
+    (await cluster.metadata(names)).topics.some(({ errorCode }) => errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+  if (await deniesAny(['*'])) return true;
+  // An ACL for a name or a prefix can hide topics even from a user who may describe `*`.
+  const named = await orFailure(topicsWithAcls(cluster));
+  if (named instanceof AdminError && named.kind === 'unavailable') throw named;
+  if (named instanceof AdminError) return named.kind !== 'unsupported';
+  // `?` stands for the topics without ACLs, because an ACL with the prefix `*` allows `*` but no real topic.
+  const names = ['?', ...named.filter((name) => isTopicName(name.replace(/\*$/, '')))];
+  for (const batch of batchesOf([...new Set(names)])) {
+    if (await deniesAny(batch)) return true;
+  }
+  return false;
 }
 
 /** Throws if a topic no longer has the id that was seen before. Offsets of the old topic would name other records. */

@@ -30,7 +30,7 @@ async function plannedOffset(to: ResetRequest['to'], committed: bigint, leaderEp
     retrying: (work: () => unknown) => work(),
     versionsOf: () => ({ lists: () => false }),
     metadata: () => response({ leaderId: 1, replicaNodes: [1], isrNodes: [1] }),
-    askAny: () => ({ errorCode: 0, coordinators: [{ errorCode: 0, nodeId: 1 }] }),
+    askAny: () => ({ errorCode: 0, resources: [], coordinators: [{ errorCode: 0, nodeId: 1 }] }),
     ask: (_: number, { request }: { request: Message }) =>
       Promise.resolve(responses[request.name]?.() ?? { groups: [] }),
   };

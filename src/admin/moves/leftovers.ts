@@ -2,12 +2,10 @@
 import { countText } from '../../base/figures.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
 import { describeLogDirsRequest, describeLogDirsResponse } from '../../protocol/schema/35_describe_log_dirs.ts';
-import { listAcls } from '../acls.ts';
-import { AdminError, orFailure } from '../admin_error.ts';
+import { AdminError } from '../admin_error.ts';
 import { gatherFromBrokers } from '../brokers.ts';
 import type { ClusterClient } from '../cluster_client.ts';
-import { batchesOf } from '../lists.ts';
-import { isTopicName, mayHideTopics, partitionName, partitionsIn, type PartitionState } from '../partitions.ts';
+import { mayHideTopics, partitionName, partitionsIn, type PartitionState } from '../partitions.ts';
 import type { TopicPartition } from '../shapes/topics.ts';
 
 /** Rejects if the user may not describe a topic on these brokers. Metadata omits such topics, but log directories do not. */
@@ -33,27 +31,10 @@ export async function checkNothingHidden(
   const { topics } = await cluster.metadata([...unseen]);
   const hidden = topics.filter(({ errorCode }) => errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED);
   // No directory shows a topic whose replicas are all down.
-  if (hidden.length === 0 && (isCertain || (await mayDescribeEveryTopic(cluster)))) return;
+  if (hidden.length === 0 && (isCertain || !(await mayHideTopics(cluster)))) return;
   const missed = hidden.length === 0 ? 'topics' : countText(hidden.length, 'topic');
   const danger = `the drain ${isCertain ? 'would' : 'might'} miss ${missed}`;
   throw new AdminError('denied', `${danger} that you may not describe; it needs Describe on all topics`);
-}
-
-/** Whether no topic can be hidden. An ACL for a name or a prefix can hide topics even from a user who may describe `*`. */
-async function mayDescribeEveryTopic(cluster: ClusterClient): Promise<boolean> {
-  if (await mayHideTopics(cluster)) return false;
-  const acls = await orFailure(listAcls(cluster));
-  if (acls instanceof AdminError && acls.kind === 'unsupported') return true;
-  if (acls instanceof AdminError) throw acls;
-  const names = acls.items
-    .filter(({ resourceType, resourceName }) => resourceType === 'topic' && isTopicName(resourceName))
-    // The bare prefix could be allowed by an ACL for just that name.
-    .map(({ resourceName, pattern }) => (pattern === 'prefixed' ? `${resourceName}*` : resourceName));
-  for (const batch of batchesOf([...new Set(names)])) {
-    const { topics } = await cluster.metadata(batch);
-    if (topics.some(({ errorCode }) => errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED)) return false;
-  }
-  return true;
 }
 
 /**

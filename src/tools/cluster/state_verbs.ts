@@ -70,7 +70,7 @@ async function healthReport(cluster: ClusterClient): Promise<Report> {
     text: facts.isHealthy ? 'The cluster is healthy.\n' : `The cluster is not healthy:\n${problems}`,
     facts,
     warnings: facts.unchecked.map((what) => {
-      const resource = what === HIDDEN_TOPICS ? "the topic '*'" : 'the cluster';
+      const resource = what === HIDDEN_TOPICS ? 'the cluster and on every topic' : 'the cluster';
       return `checking ${what} needs the permission Describe on ${resource}`;
     }),
     exitCode: facts.isHealthy ? 0 : 1,
