@@ -25,7 +25,7 @@ import { ALL_RIGHTS, Rights } from '../../security/authorizer/rights.ts';
 import { Session } from '../../security/session.ts';
 import type { ClusterMetadata } from '../cluster_metadata.ts';
 import type { ControlPorts } from '../control_ports.ts';
-import { ForwardedRequests, type Attempt } from './forwarded_requests.ts';
+import { ForwardedRequests, type Attempt, type MakeAttempt } from './forwarded_requests.ts';
 import { HeldRequests } from './held_requests.ts';
 import {
   isAtWrongController,
@@ -192,8 +192,8 @@ export class ControllerLink {
       const answer = answerOf(kind, call);
       const caller = { client: call.client, apiVersion: call.apiVersion, rights, isLarge, isSuspect };
       const route = (rest: typeof body, answerRest: typeof answer): void =>
-        this.#route(call, caller, answerRest, (attempted) =>
-          this.#attempt(kind, rest, execute, call, caller, attempted),
+        this.#route(call, caller, answerRest, (attempted, isOverdue) =>
+          this.#attempt(kind, rest, execute, call, { ...caller, isOverdue }, attempted),
         );
       if (gate === undefined) route(body, answer);
       else gate(body, answer, route, rights, call.client?.isForwarded);
@@ -211,7 +211,7 @@ export class ControllerLink {
     call: ReceivedCall,
     { isSuspect = false }: Caller,
     answer: (response: Response) => void,
-    attempt: (attempted: (outcome: Attempt<Response>) => void) => void,
+    attempt: MakeAttempt<Response>,
   ): void {
     const refused = (refusal: Refusal): void => refuse(call, refusal);
     if (call.forwarding === 'repeatedly' && !isSuspect) {

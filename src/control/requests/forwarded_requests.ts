@@ -13,13 +13,19 @@ export interface Attempt<Response> {
   readonly refusal?: Refusal | undefined;
 }
 
+/** Sends a request once. If it must wait for a connection, it asks `isOverdue` before it sends. */
+export type MakeAttempt<Response> = (
+  attempted: (outcome: Attempt<Response>) => void,
+  isOverdue?: () => boolean,
+) => void;
+
 interface ForwardedRequest<Response> {
-  readonly attempt: (attempted: (outcome: Attempt<Response>) => void) => void;
+  readonly attempt: MakeAttempt<Response>;
   readonly answer: (response: Response) => void;
   readonly fail: () => void;
   readonly refused: (refusal: Refusal) => void;
-  /** Monotonic time after which the request is not repeated. */
-  readonly deadlineMs: number;
+  /** Whether its time is over. Sent now, it could undo a change that its client has made since. */
+  readonly isOverdue: () => boolean;
   /** Whether an earlier attempt may have taken effect, or may still do so. */
   isInDoubt: boolean;
 }
@@ -46,13 +52,16 @@ export class ForwardedRequests {
 
   /** Makes the first attempt. Calls `answer`, `fail` or `refused`, once. After `refused`, nothing has changed. */
   run<Response>(
-    attempt: ForwardedRequest<Response>['attempt'],
+    attempt: MakeAttempt<Response>,
     answer: (response: Response) => void,
     fail: () => void,
     refused: (refusal: Refusal) => void = fail,
   ): void {
     const deadlineMs = this.#clock.monotonicMs() + this.#timeoutMs;
-    this.#try({ attempt, answer, fail, refused, deadlineMs, isInDoubt: false });
+    // The monotonic clock can stand still while the machine is suspended.
+    const deadlineWallMs = this.#clock.wallMs() + this.#timeoutMs;
+    const isOverdue = (): boolean => this.#clock.monotonicMs() >= deadlineMs || this.#clock.wallMs() >= deadlineWallMs;
+    this.#try({ attempt, answer, fail, refused, isOverdue, isInDoubt: false });
   }
 
   /** Ends the waiting requests, and repeats no others. */
@@ -67,7 +76,7 @@ export class ForwardedRequests {
 
   #try<Response>(request: ForwardedRequest<Response>): void {
     request.attempt(({ response, hasArrived, refusal }) => {
-      const { answer, fail, deadlineMs, isInDoubt } = request;
+      const { answer, fail, isOverdue, isInDoubt } = request;
       if (refusal !== undefined) return isInDoubt ? fail() : request.refused(refusal);
       if (response !== null && !hasError(response, isNotController)) {
         if (isInDoubt && hasError(response, isAnyError)) fail();
@@ -79,13 +88,14 @@ export class ForwardedRequests {
         if (response === null || request.isInDoubt) fail();
         else answer(response);
       };
-      if (this.#isStopped || this.#clock.monotonicMs() >= deadlineMs) return end();
+      if (this.#isStopped) return end();
       const timer = this.#clock.schedule(RETRY_MS, () => {
         this.#waiting.delete(timer);
-        this.#try(request);
+        if (isOverdue()) end();
+        else this.#try(request);
       });
       this.#waiting.set(timer, end);
-    });
+    }, request.isOverdue);
   }
 }
 

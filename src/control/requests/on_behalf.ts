@@ -13,7 +13,10 @@ import { envelopeRequest, envelopeResponse, type EnvelopeRequest } from '../../p
 import type { Decoded, Encodable, Fields, Message } from '../../protocol/schema_language.ts';
 
 /** For whom a request is sent, and the highest version in which a client's request may be sent. */
-export type Sender = Pick<CallHeader, 'client' | 'apiVersion'>;
+export interface Sender extends Pick<CallHeader, 'client' | 'apiVersion'> {
+  /** Whether it is too late to send the client's request. */
+  readonly isOverdue?: (() => boolean) | undefined;
+}
 
 export const THIS_NODE: Sender = { client: null, apiVersion: 0 };
 
@@ -45,7 +48,7 @@ export interface Sending<Request extends Fields, Response extends Fields> {
  */
 export function sendOnBehalf<Request extends Fields, Response extends Fields>(
   kernels: Kernels,
-  { client, apiVersion }: Sender,
+  { client, apiVersion, isOverdue }: Sender,
   { peers, nodeId, api, body }: Sending<Request, Response>,
   answered: Answered<Response>,
 ): void {
@@ -58,6 +61,7 @@ export function sendOnBehalf<Request extends Fields, Response extends Fields>(
   // The client negotiates only the version of the Envelope, so the one inside is chosen here.
   peers.open(nodeId, (served) => {
     if ('failure' in served) return answered(null, served);
+    if (isOverdue?.() === true) return answered(null, { failure: 'timed-out', why: 'the request is too old to send' });
     const highest = served.highest(apiKey, api.minVersion);
     if (highest === null) return answered(null, unsupported(apiKey));
     const version = Math.min(highest, apiVersion);

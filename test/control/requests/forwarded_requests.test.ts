@@ -97,3 +97,24 @@ test('an unserved request stays in doubt if an earlier attempt may have taken ef
     deepEqual(outcomes, [hasArrived ? 'failed' : 'unserved']);
   }
 });
+
+test('a request is not repeated after its machine was frozen or suspended for long', (t) => {
+  for (const hand of ['monotonicMs', 'wallMs'] as const) {
+    const { clock, world } = new LogMachine(1);
+    const checks: (() => boolean)[] = [];
+    const fail = t.mock.fn();
+    new ForwardedRequests(clock, TIMEOUT_MS).run<Response>(
+      (attempted, isOverdue) => {
+        checks.push(isOverdue!);
+        attempted(arrived(null));
+      },
+      () => {},
+      fail,
+    );
+    const laterMs = clock[hand]() + TIMEOUT_MS;
+    t.mock.method(clock, hand, () => laterMs);
+    world.runFor(1000);
+    deepEqual([checks.length, fail.mock.callCount()], [1, 1]);
+    equal(checks[0]!(), true);
+  }
+});

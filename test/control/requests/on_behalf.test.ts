@@ -16,7 +16,7 @@ const CLIENT = { principal: 'User:a:b', isByToken: true, clientId: 'app', addres
 const api = Call.CreateTopics;
 
 /** Forwards a CreateTopics request of this version to a controller that serves versions 2 to 6. */
-function forward(apiVersion: number, address = CLIENT.address, name = 't') {
+function forward(apiVersion: number, address = CLIENT.address, name = 't', isOverdue = false) {
   const served = new ServedVersions([{ apiKey: ApiKey.CreateTopics, minVersion: 2, maxVersion: 6 }], 'node');
   const outcomes: unknown[] = [];
   let envelope!: EnvelopeRequest;
@@ -28,7 +28,7 @@ function forward(apiVersion: number, address = CLIENT.address, name = 't') {
       respond = (response) => answered({ response });
     },
   } as unknown as Peers;
-  const sender = { client: { ...CLIENT, address }, apiVersion };
+  const sender = { client: { ...CLIENT, address }, apiVersion, isOverdue: () => isOverdue };
   const topics = [{ name, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }];
   sendOnBehalf(simKernels, sender, { peers, nodeId: 1, api, body: { topics } }, (response, failure) =>
     outcomes.push(response ?? (wouldFailAgain(failure) ? 'final' : failure!.failure)),
@@ -77,4 +77,9 @@ test('only a complete response to the request in the envelope is passed on', () 
 test('a request is not sent if a name has grown too long for the protocol', () => {
   const { envelope, outcomes } = forward(4, CLIENT.address, '\ufffd'.repeat(11_000));
   assert.deepEqual([envelope, outcomes], [undefined, ['final']]);
+});
+
+test('a request is not sent if its time has run out while the connection was opened', () => {
+  const { envelope, outcomes } = forward(4, CLIENT.address, 't', true);
+  assert.deepEqual([envelope, outcomes], [undefined, ['timed-out']]);
 });
