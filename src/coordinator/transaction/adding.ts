@@ -2,6 +2,7 @@ import type { TopicPartitions } from '../../partition/transaction_verifier.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
 import {
   answer,
+  BUMPING_VERSION,
   changed,
   hasMissedNewId,
   interim,
@@ -28,7 +29,10 @@ export function decideAdd(current: Transaction | undefined, request: Addition, {
   const errorCode = checkProducer(current, request);
   if (current === undefined || errorCode !== ErrorCode.NONE) return answer(errorCode);
   const isOngoing = current.phase === 'Ongoing';
-  if (isOngoing && current.partitions.hasAll(request.topics)) return interim(ErrorCode.NONE);
+  if (isOngoing && current.partitions.hasAll(request.topics)) {
+    // Before version 2, the request may belong to a later transaction of the same epoch, which only a successor can know.
+    return request.version < BUMPING_VERSION ? answer(ErrorCode.NONE) : interim(ErrorCode.NONE);
+  }
   // No higher epoch would be left for the markers.
   if (!isOngoing && current.producerEpoch === MARKER_EPOCH) return answer(ErrorCode.PRODUCER_FENCED);
   return write(

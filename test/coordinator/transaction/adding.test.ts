@@ -23,7 +23,7 @@ test('partitions and offsets join a transaction, which keeps its start', () => {
   assert.equal(transactionStartTimeMs, startMs);
 });
 
-test('a repeated addition writes nothing, and shares the fate of the first', () => {
+test('a repeated addition shares the fate of the first', () => {
   const machine = new TransactionMachine();
   const producer = machine.init();
   machine.holdsAppends = true;

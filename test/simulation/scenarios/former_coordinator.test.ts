@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as wire from '../../processes/transaction_exchanges.ts';
-import { TOPIC, TransactionScenario } from './transaction_scenario.ts';
+import { GROUP, TOPIC, TransactionScenario } from './transaction_scenario.ts';
 
 const FORMER = 2;
 
@@ -53,3 +53,14 @@ for (const protocol of [1, 2] as const) {
     scenario.shows(['first', 'restarted', 'new', 'continuing']);
   });
 }
+
+test('a former coordinator does not confirm an addition because the last transaction had the partition', () => {
+  using scenario = new TransactionScenario({ replicas: [[3, 4]] });
+  const producer = scenario.init('writer', 1);
+  scenario.write(producer, 'first');
+  scenario.commitOffsets(producer, { 0: 1 });
+  cutOffCoordinator(scenario);
+  scenario.end(producer, true);
+  assertRetriable(scenario, wire.addingPartitions(producer, TOPIC, [0]));
+  assertRetriable(scenario, wire.addingOffsets(producer, GROUP));
+});
