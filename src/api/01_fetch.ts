@@ -16,6 +16,7 @@ import { SESSIONS_BYTES_MAX } from './fetch/fetch_sessions.ts';
 import { FollowerFetches } from './fetch/follower_fetches.ts';
 import { isTooLargeToPlan, PlanPool } from './fetch/plan_pool.ts';
 import type { ApiHandler, ApiHost } from './host.ts';
+import { mayHaveSuccessor } from './leader_check.ts';
 import type { PartitionOutcome } from './partition_outcome.ts';
 import { askOwner } from './partition_question.ts';
 import { quorumHandler } from './quorum_request.ts';
@@ -394,11 +395,12 @@ export class FetchHandler implements ApiHandler {
       if (rejection !== ErrorCode.NONE) return rejection;
     }
     if (plan.lastFetchedEpoch[at]! >= 0) {
-      const error = this.#compareEpochs(plan, at);
+      const error = this.#compareEpochs(plan, at, host);
       if (error !== ErrorCode.NONE || plan.diverging.has(at)) return error;
     }
     const offset = plan.fetchOffset[at]!;
-    if (offset < row.logStartOffset || offset > row.logEndOffset) return ErrorCode.OFFSET_OUT_OF_RANGE;
+    if (offset < row.logStartOffset) return ErrorCode.OFFSET_OUT_OF_RANGE;
+    if (offset > row.logEndOffset) return errorBeyondEnd(plan, row, host);
     this.#noteOffsets(plan, at);
     if (plan.replicaId >= 0 && !plan.isReported) this.#followerFetches.note(request, plan, at, row, host);
     const end = plan.endIn(row);
@@ -409,12 +411,12 @@ export class FetchHandler implements ApiHandler {
   }
 
   /** Checks whether the client's log is a prefix of this one. If not, notes the offset at which they diverge. */
-  #compareEpochs(plan: FetchPlan, at: number): ErrorCode {
+  #compareEpochs(plan: FetchPlan, at: number, host: ApiHost): ErrorCode {
     const row = this.#row;
     const epoch = plan.lastFetchedEpoch[at]!;
     const offset = plan.fetchOffset[at]!;
     // The epoch has not begun here, so its end is unknown.
-    if (epoch > row.leaderEpoch) return ErrorCode.OFFSET_OUT_OF_RANGE;
+    if (epoch > row.leaderEpoch) return errorBeyondEnd(plan, row, host);
     if (endsInPreviousEpoch(row, epoch, offset)) return ErrorCode.NONE;
     const isCurrent = epoch === row.leaderEpoch;
     const end = isCurrent ? endOfLog(row) : plan.epochEnds.get(at);
@@ -552,6 +554,12 @@ export class FetchHandler implements ApiHandler {
       },
     );
   }
+}
+
+/** Returns the error for a position that the log has not reached. */
+function errorBeyondEnd({ replicaId }: FetchPlan, row: RowSnapshot, host: ApiHost): ErrorCode {
+  const isConsumer = replicaId < 0 && replicaId !== COMPARING_TOOL;
+  return isConsumer && mayHaveSuccessor(row, host) ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.OFFSET_OUT_OF_RANGE;
 }
 
 /** Busy owners can take seconds to answer. Meanwhile topics, the client's rights, its login and its session may end. */

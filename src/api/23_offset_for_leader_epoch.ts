@@ -14,7 +14,7 @@ import { clientOf } from './client_identity.ts';
 import { denial, mayOnCluster } from './denials.ts';
 import { Gathering } from './gathering.ts';
 import type { ApiHandler, ApiHost } from './host.ts';
-import { rejectionOfLeader } from './leader_check.ts';
+import { mayHaveSuccessor, rejectionOfLeader } from './leader_check.ts';
 import { askOwner } from './partition_question.ts';
 import type { Request } from './request.ts';
 
@@ -73,6 +73,10 @@ export class OffsetForLeaderEpochHandler implements ApiHandler {
     const row = this.#row;
     into.errorCode = rejectionOfLeader(host.table, slot, asked.currentLeaderEpoch, row);
     if (into.errorCode !== ErrorCode.NONE) return;
+    if (asked.leaderEpoch > row.leaderEpoch && mayHaveSuccessor(row, host)) {
+      into.errorCode = ErrorCode.NOT_LEADER_OR_FOLLOWER;
+      return;
+    }
     gathering.begin();
     askOwner(host, row, Call.FindEndOfEpoch, client, asked.leaderEpoch, (outcome) => {
       into.errorCode = outcome.errorCode;

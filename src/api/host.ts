@@ -45,6 +45,8 @@ export interface HostView {
   readonly tokenHmacOf: ((tokenId: string) => Uint8Array) | null;
   readonly node: NodeView;
   readonly image: MetadataImage;
+  /** Whether the node has had all metadata within the last few seconds. False while it is cut off from the controllers. */
+  readonly isMetadataFresh: () => boolean;
   readonly table: PartitionTable;
   readonly columns: PartitionColumns;
   readonly followers: FollowerTable;

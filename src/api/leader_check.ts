@@ -1,6 +1,7 @@
 import type { LogFailure } from '../log/log_failure.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import { replicaState, type PartitionTable, type RowSnapshot } from '../shared-memory/partition_table.ts';
+import type { HostView } from './host.ts';
 
 /**
  * Returns the error for a request that only the partition's leader may serve. If it is NONE, `row` is filled.
@@ -22,6 +23,14 @@ export function rejectionOfLeader(
   if (!mayServe) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
   if (currentLeaderEpoch >= 0 && currentLeaderEpoch < row.leaderEpoch) return ErrorCode.FENCED_LEADER_EPOCH;
   return currentLeaderEpoch > row.leaderEpoch ? ErrorCode.UNKNOWN_LEADER_EPOCH : ErrorCode.NONE;
+}
+
+/**
+ * Whether this leader may have been replaced without hearing of it. It must not tell a consumer then that a later offset or
+ * epoch does not exist: the consumer would give up its position, and skip or repeat records.
+ */
+export function mayHaveSuccessor(row: RowSnapshot, host: HostView): boolean {
+  return host.followers.hasAny(row.logNumber) && !host.isMetadataFresh();
 }
 
 /**

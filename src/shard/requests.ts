@@ -95,6 +95,7 @@ export class Requests implements ApiHost, AppendSink {
   readonly abortedTransactions: AbortedTransactions;
   readonly codecs: MeteredCodecs;
   readonly rulesOf: HostView['rulesOf'];
+  readonly isMetadataFresh: () => boolean;
   readonly verifier: HostView['verifier'];
   readonly producerIds: HostView['producerIds'];
   readonly markerCounts: HostView['markerCounts'];
@@ -144,6 +145,7 @@ export class Requests implements ApiHost, AppendSink {
     this.abortedTransactions = options.abortedTransactions;
     this.codecs = options.codecs;
     this.rulesOf = options.rulesOf;
+    this.isMetadataFresh = options.isMetadataFresh;
     this.verifier = options.verifier;
     this.producerIds = options.producerIds;
     this.markerCounts = options.markerCounts;

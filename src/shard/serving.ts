@@ -46,6 +46,7 @@ interface ServingOptions {
   readonly node: NodeView;
   readonly memory: ThreadMemory;
   readonly image: MetadataImage;
+  readonly isMetadataFresh: () => boolean;
   readonly stalls: Stalls;
   readonly audit: AuditLog;
   readonly authorizer: Authorizer;
@@ -86,6 +87,7 @@ export function buildServing(options: ServingOptions, network: ShardNetwork, rep
     tokenHmacOf: tokenHmacs(ports, config.delegationTokens.secretKey),
     node,
     image,
+    isMetadataFresh: options.isMetadataFresh,
     table,
     columns: memory.columns,
     followers: memory.followers,

@@ -155,6 +155,7 @@ export class Shard implements ChannelHandler {
     const { nodeId } = config;
     const producerIds = new ProducerIds(calls, nodeId, () => image.cluster.brokers.get(nodeId)?.epoch ?? -1);
     const isMetadataCurrent = (): boolean => this.#metadata.isCurrent;
+    const lease = new LeaseCheck(clock, config.quorum.fetchTimeoutMs);
     const waking = { wake, wakeUnlessInTurn: this.#wakeUnlessInTurn };
     const link = openLinks(ports, config, stalls).toBrokers;
     const metadataEndOffset = (): number => this.#metadata.endOffset;
@@ -169,6 +170,7 @@ export class Shard implements ChannelHandler {
       memory,
       image,
       isMetadataCurrent,
+      isMetadataFresh: () => lease.holds(publishedOffset.leaseEndMs) && isMetadataCurrent(),
       metadataEndOffset,
       audit,
       authorizer,
@@ -178,9 +180,7 @@ export class Shard implements ChannelHandler {
       timer,
       ...waking,
     };
-    const lease = new LeaseCheck(clock, config.quorum.fetchTimeoutMs);
-    const isMetadataFresh = (): boolean => lease.holds(publishedOffset.leaseEndMs) && isMetadataCurrent();
-    const ofReplicas = { ...common, incarnationId, recoveryPoints, isMetadataFresh };
+    const ofReplicas = { ...common, incarnationId, recoveryPoints };
     this.#replicas = buildReplicas(ofReplicas, this.#replicasHost(link, boot));
     const meters = meterContext(ports, config, memory);
     this.#addressQuotas = new AddressQuotas(meters, image, config, ports.network);

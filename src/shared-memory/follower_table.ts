@@ -104,6 +104,11 @@ export class FollowerTable {
     return followersMax;
   }
 
+  /** Whether the partition has a follower, in sync or not. */
+  hasAny(logNumber: number): boolean {
+    return logNumber >= 0 && Atomics.load(this.#words, this.#entry(logNumber, 0) + 1) !== 0;
+  }
+
   /**
    * Whether a follower may lack records of a log that ends at `logEndOffset`. Looks only at the ends of their logs, and
    * can miss one that is being written.

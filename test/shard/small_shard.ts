@@ -270,6 +270,7 @@ export class SmallShard implements ChannelHandler {
       abortedTransactions: null as unknown as AbortedTransactions,
       codecs: new MeteredCodecs(realCodecs(), clock),
       rulesOf: () => plainLeader,
+      isMetadataFresh: () => true,
       verifier: { verify: () => assert.fail('no transaction is verified here') },
       producerIds: { next: () => assert.fail('no producer starts here') },
       markerCounts: memory.markerCounts,

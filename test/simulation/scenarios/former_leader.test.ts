@@ -1,0 +1,47 @@
+/** I1: a leader is cut off and replaced, but does not know it. Consumers can still reach it. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { LEASE_MS } from '../../../src/metadata/published_offset.ts';
+import { ErrorCode } from '../../../src/protocol/errors.ts';
+import {
+  offsetForLeaderEpochRequest,
+  offsetForLeaderEpochResponse,
+} from '../../../src/protocol/schema/23_offset_for_leader_epoch.ts';
+import * as wire from '../../processes/transaction_exchanges.ts';
+import { askNode } from '../clients/single_request.ts';
+import { TOPIC, TransactionScenario } from './transaction_scenario.ts';
+
+const { NONE, NOT_LEADER_OR_FOLLOWER, OFFSET_OUT_OF_RANGE } = ErrorCode;
+const FORMER = 2;
+
+function cutOff(scenario: TransactionScenario): void {
+  const others = [1, 3, 4].map((id) => scenario.node(id).host);
+  scenario.internet.partition([scenario.node(FORMER).host], others);
+  scenario.world.runFor(LEASE_MS);
+}
+
+function errorAt(scenario: TransactionScenario, offset: number): number {
+  const sent = scenario.send(wire.readingCommitted(TOPIC, 0, offset), scenario.node(FORMER));
+  scenario.until('the broker responds', () => sent.result !== undefined);
+  return sent.result!.errorCode;
+}
+
+test('a former leader does not make a consumer give up an offset or epoch of its successor', () => {
+  using scenario = new TransactionScenario({ replicas: [[2, 3, 4]] });
+  scenario.must(scenario.producing(null, 0, ['key', 'first']));
+  assert.equal(errorAt(scenario, 2), OFFSET_OUT_OF_RANGE);
+  cutOff(scenario);
+  scenario.must(scenario.producing(null, 0, ['key', 'second']));
+  assert.deepEqual([errorAt(scenario, 0), errorAt(scenario, 2)], [NONE, NOT_LEADER_OR_FOLLOWER]);
+
+  const call = { request: offsetForLeaderEpochRequest, response: offsetForLeaderEpochResponse, version: 4 };
+  const topics = [{ topic: TOPIC, partitions: [0, 1].map((leaderEpoch) => ({ partition: 0, leaderEpoch })) }];
+  const [own, next] = askNode(scenario, scenario.node(FORMER), call, { topics }).topics[0]!.partitions;
+  assert.deepEqual([own!.errorCode, next!.errorCode], [NONE, NOT_LEADER_OR_FOLLOWER]);
+});
+
+test('the only replica has no successor, so it knows what is out of range', () => {
+  using scenario = new TransactionScenario({ replicas: [[2]] });
+  cutOff(scenario);
+  assert.equal(errorAt(scenario, 1), OFFSET_OUT_OF_RANGE);
+});
