@@ -21,6 +21,8 @@ export async function planRecordDeletion(
   cluster: ClusterClient,
   { topic, topicId, partitions: chosen, before }: RecordDeletion,
 ): Promise<DeletedRecords> {
+  const { clock, requestTimeoutMs } = cluster.options;
+  const deadlineWallMs = clock.wallMs() + requestTimeoutMs + PLANNING_SLACK_MS;
   const found = (await ordinaryTopics(cluster, [topic]))[0]!;
   checkSameTopic(found, topicId);
   const policy = (await topicConfigs(cluster, [topic], ['cleanup.policy'])).get(topic)?.[0]?.value;
@@ -35,6 +37,10 @@ export async function planRecordDeletion(
   const starts = await offsetsAt(cluster, states, 'earliest');
   const atTime = before !== 'end' && 'timeMs' in before ? await offsetsAt(cluster, states, before.timeMs) : null;
   const ends = await offsetsAt(cluster, states, 'latest');
+  // Timeouts can stand still while this machine is suspended. The ends would then include all that was written since.
+  if (clock.wallMs() > deadlineWallMs) {
+    throw new AdminError('unavailable', `finding the end of ${topic} took too long, so nothing was deleted; try again`);
+  }
   const shrinkingByTime = states.filter((_, at) => atTime !== null && atTime[at]! > starts[at]!);
   if (shrinkingByTime.length > 0) await cluster.retrying(() => checkTimestamps(cluster, shrinkingByTime));
   const planned =
@@ -111,4 +117,6 @@ export async function deleteRecords(
   };
 }
 
+/** A plan needs several requests, so it may take this much longer than one. */
+const PLANNING_SLACK_MS = 60_000;
 const DELETE_RECORDS = { request: deleteRecordsRequest, response: deleteRecordsResponse };

@@ -1,7 +1,7 @@
-import { match } from 'node:assert/strict';
+import { equal, match, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ClusterClient } from '../../src/admin/cluster_client.ts';
-import { deleteRecords } from '../../src/admin/record_deletion.ts';
+import { deleteRecords, planRecordDeletion } from '../../src/admin/record_deletion.ts';
 
 test('records stay if only their leader knows that the topic was created again', async () => {
   const states = [{ partitionIndex: 0, errorCode: 0, leaderId: 1, replicaNodes: [1], isrNodes: [1] }];
@@ -11,4 +11,23 @@ test('records stay if only their leader knows that the topic was created again',
   const partitions = [{ partition: 0, startOffset: 0, newStartOffset: 5, endOffset: 5, error: null }];
   const done = await deleteRecords(cluster, { topic: 't', topicId: 'old', partitions, dryRun: true });
   match(String(done.partitions[0]!.error), /created again/);
+});
+
+test('a deletion does not take the end that it finds after its machine was suspended', async () => {
+  const partitions = [{ partitionIndex: 0, errorCode: 0, leaderId: 1, replicaNodes: [1], isrNodes: [1] }];
+  const planWith = (lookupMs: number) => {
+    let wallMs = 0;
+    const cluster = {
+      options: { clock: { wallMs: () => wallMs }, requestTimeoutMs: 30_000 },
+      metadata: () => Promise.resolve({ topics: [{ name: 't', errorCode: 0, partitions }] }),
+      askAny: () => Promise.resolve({ results: [] }),
+      retrying() {
+        wallMs += lookupMs;
+        return Promise.resolve([5]);
+      },
+    } as unknown as ClusterClient;
+    return planRecordDeletion(cluster, { topic: 't', before: 'end' });
+  };
+  equal((await planWith(30_000)).partitions[0]!.newStartOffset, 5);
+  await rejects(planWith(3_600_000), /nothing was deleted/);
 });
