@@ -27,6 +27,7 @@ interface ShardCoordinatorsOptions {
   readonly memory: ThreadMemory;
   readonly image: MetadataImage;
   readonly isMetadataCurrent: () => boolean;
+  readonly isMetadataFresh: () => boolean;
   readonly metadataEndOffset: () => number;
   readonly authorizer: Authorizer;
   readonly ask: ThreadCalls['ask'];

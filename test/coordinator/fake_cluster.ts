@@ -46,6 +46,10 @@ export class FakeCluster implements GroupCluster, TopicCreator {
     this.layoutVersion = this.namesVersion = ++this.metadataOffset;
   }
 
+  isMetadataFresh(): boolean {
+    return true;
+  }
+
   unavailability(): Rejection | null {
     return this.unavailable;
   }

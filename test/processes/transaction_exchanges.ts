@@ -5,6 +5,7 @@ import { ErrorCode } from '../../src/protocol/errors.ts';
 import { RecordBatchWriter } from '../../src/protocol/record_batch_writer.ts';
 import { produceRequest, produceResponse } from '../../src/protocol/schema/00_produce.ts';
 import { fetchRequest, fetchResponse } from '../../src/protocol/schema/01_fetch.ts';
+import type { OffsetFetchRequest } from '../../src/protocol/schema/09_offset_fetch.ts';
 import type { Decoded, Encodable, Fields, Message } from '../../src/protocol/schema_language.ts';
 import { decodeBatches } from '../log/compaction/compaction_machine.ts';
 import { simKernels } from '../simulation/ports/sim_kernels.ts';
@@ -144,8 +145,8 @@ export function committingOffsets(producer: Producer | null, groupId: string, na
 }
 
 /** Asks for the offsets of a group that uses only one topic. */
-export function fetchingOffsets(groupId: string, requireStable: boolean) {
-  return exchange([OFFSETS, groupId], Call.OffsetFetch, 7, { groupId, topics: null, requireStable }, (response) => {
+export function fetchingOffsets(groupId: string, requireStable: boolean, topics: OffsetFetchRequest['topics'] = null) {
+  return exchange([OFFSETS, groupId], Call.OffsetFetch, 7, { groupId, topics, requireStable }, (response) => {
     const partitions = response.topics.flatMap((topic) => topic.partitions);
     const offsets: Offsets = Object.fromEntries(partitions.map((one) => [one.partitionIndex, one.committedOffset]));
     return { ...firstError([response, ...partitions].map(({ errorCode }) => errorCode)), offsets };

@@ -3,7 +3,7 @@ import type { ConsumerSettings, StreamsSettings } from '../../config/group_setti
 import type { Rejection } from './assigned/group_rules.ts';
 import type { AssignedType } from './assigned/record_kind.ts';
 
-/** What groups that the broker assigns know of their cluster. All of it is cheap enough for each heartbeat, unless it says so. */
+/** What groups know of their cluster. All of it is cheap enough for each heartbeat, unless it says so. */
 export interface GroupCluster {
   /** Returns why a heartbeat for a group of this type, a new one or one that `exists`, must wait, as in a rolling upgrade. Or null. */
   unavailability(type: AssignedType, exists: boolean, isJoining: boolean): Rejection | null;
@@ -17,6 +17,8 @@ export interface GroupCluster {
   readonly namesVersion: number;
   /** Offset of the last metadata record that was applied. */
   readonly metadataOffset: number;
+  /** False while the node is cut off from the controllers. Another broker may coordinate by then. */
+  isMetadataFresh(): boolean;
   /** Yields the names of all topics. Topics may come and go between two results. */
   topicNames(): Iterable<string>;
   /** A denial is not logged. */

@@ -9,6 +9,7 @@ import { errorAfterOtherWrites, storageErrorForClient } from '../client_errors.t
 import type { RecordSink } from '../coordinator_state.ts';
 import { epochError } from './assigned/member_offsets.ts';
 import type { CommittedOffsets, OffsetFacts } from './committed_offsets.ts';
+import type { GroupCluster } from './group_cluster.ts';
 import { offsetRecord, partitionKey, type GroupRecord, type OffsetRecord } from './group_records.ts';
 import type { Group, GroupRegistry } from './group_registry.ts';
 import { REPEATED_ID_BYTES_MAX } from './offset_commits.ts';
@@ -23,6 +24,7 @@ export interface KnownTopics {
 
 export interface OffsetRequestsOptions extends KnownTopics {
   readonly log: Log;
+  readonly cluster: GroupCluster;
   readonly groups: GroupRegistry;
   readonly offsets: CommittedOffsets;
   readonly transactional: TransactionalOffsets;
@@ -49,15 +51,19 @@ export class OffsetRequests {
    * too long.
    */
   fetch(group: GroupToFetch, requireStable: boolean, answer: (response: FetchedGroup | null) => void): void {
-    const { records } = this.#options;
+    const { records, cluster } = this.#options;
+    const reject = (errorCode: ErrorCode): void => answer({ groupId: group.groupId, topics: [], errorCode });
     const rejection = this.#rejectionOfFetch(group);
-    if (rejection !== ErrorCode.NONE) return answer({ groupId: group.groupId, topics: [], errorCode: rejection });
-    if (!requireStable) return answer(this.#fetched(group, false));
-    records.afterWrites((errorCode) => {
-      if (errorCode === ErrorCode.NONE) return answer(this.#fetched(group, true));
+    if (rejection !== ErrorCode.NONE) return reject(rejection);
+    const settled = (errorCode: ErrorCode): void => {
+      if (errorCode === ErrorCode.NONE) answer(this.#fetched(group, requireStable));
       // Old consumers look for the coordinator again only after this error.
-      answer({ groupId: group.groupId, topics: [], errorCode: ErrorCode.NOT_COORDINATOR });
-    });
+      else reject(ErrorCode.NOT_COORDINATOR);
+    };
+    // A consumer without an offset may jump to the end. A committed record proves that no successor has the offset.
+    if (!cluster.isMetadataFresh() && this.#lacksOffset(group)) records.write([NO_CHANGE], settled);
+    else if (requireStable) records.afterWrites(settled);
+    else settled(ErrorCode.NONE);
   }
 
   delete(request: OffsetDeleteRequest, answer: (response: DeleteResponse) => void): void {
@@ -111,6 +117,12 @@ export class OffsetRequests {
     // A classic member of @platformatic/kafka names itself without its generation, and ends if it is rejected.
     if (memberEpoch < 0 && group.speaksClassic(memberId!)) return ErrorCode.NONE;
     return epochError(group, memberId ?? '', memberEpoch);
+  }
+
+  #lacksOffset({ groupId, topics }: GroupToFetch): boolean {
+    return (topics ?? []).some(({ name, partitionIndexes }) =>
+      partitionIndexes.some((index) => this.#fetchedPartition(groupId, name, index, false).committedOffset < 0),
+    );
   }
 
   #fetched({ groupId, topics: asked }: GroupToFetch, requireStable: boolean): FetchedGroup | null {
@@ -170,5 +182,7 @@ function rejectionOfDelete(groupId: string, group: Group | undefined): ErrorCode
     : ErrorCode.NON_EMPTY_GROUP;
 }
 
+/** A tombstone for an offset that cannot exist, because no topic has an empty name. */
+const NO_CHANGE = offsetRecord('', '', 0, null);
 /** Size of a partition in the response to OffsetFetch, without its metadata. */
 const FETCHED_PARTITION_BYTES = 20;

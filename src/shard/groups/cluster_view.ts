@@ -22,6 +22,7 @@ interface ClusterViewOptions extends TopicHashesOptions, UpgradeGateOptions {
   readonly image: MetadataImage;
   readonly written: readonly WrittenConfig[];
   readonly authorizer: Authorizer;
+  readonly isMetadataFresh: () => boolean;
 }
 
 /** The cluster as the group coordinators of a shard see it. */
@@ -53,6 +54,10 @@ export class ClusterView implements GroupCluster {
 
   get metadataOffset(): number {
     return this.#options.metadataEndOffset() - 1;
+  }
+
+  isMetadataFresh(): boolean {
+    return this.#options.isMetadataFresh();
   }
 
   unavailability(type: AssignedType, exists: boolean, isJoining: boolean): Rejection | null {

@@ -6,6 +6,7 @@ import { ClusterView } from '../../../src/shard/groups/cluster_view.ts';
 test('without XXH3, nobody joins but members go on, and the log says once what to install', () => {
   const warnings: string[] = [];
   const view = new ClusterView({
+    isMetadataFresh: () => true,
     kernels: { xxh3: () => null },
     log: { warn: (text: string) => warnings.push(text) },
   } as never);

@@ -1,4 +1,4 @@
-/** I7, I17: a transaction coordinator is cut off and replaced, but does not know it. Clients can still reach it. */
+/** I7, I8, I17: a coordinator is cut off and replaced, but does not know it. Clients can still reach it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as wire from '../../processes/transaction_exchanges.ts';
@@ -63,4 +63,32 @@ test('a former coordinator does not confirm an addition because the last transac
   scenario.end(producer, true);
   assertRetriable(scenario, wire.addingPartitions(producer, TOPIC, [0]));
   assertRetriable(scenario, wire.addingOffsets(producer, GROUP));
+});
+
+const FIRST_PARTITION = [{ name: TOPIC, partitionIndexes: [0] }];
+/** Time within which a node notices that it is cut off from the controllers. */
+const NOTICE_MS = 10_000;
+
+test('a former group coordinator does not say that a group has no offset', () => {
+  using scenario = new TransactionScenario({ replicas: [[3, 4]] });
+  assert.deepEqual(scenario.offsets(), {});
+  cutOffCoordinator(scenario);
+  scenario.commitOffsets(null, { 0: 7 });
+  scenario.world.runFor(NOTICE_MS);
+  for (const isStable of [true, false]) {
+    assertRetriable(scenario, wire.fetchingOffsets(GROUP, isStable, FIRST_PARTITION));
+  }
+  scenario.finish();
+  assert.deepEqual(scenario.offsets(), { 0: 7 });
+});
+
+test('without controllers, a group coordinator needs its followers only to say that a group has no offset', () => {
+  using scenario = new TransactionScenario({ replicas: [[3, 4]] });
+  const offsetOf = (group: string) => scenario.must(wire.fetchingOffsets(group, true, FIRST_PARTITION)).offsets[0];
+  scenario.commitOffsets(null, { 0: 7 });
+  scenario.node(1).kill();
+  scenario.world.runFor(NOTICE_MS);
+  assert.equal(offsetOf('new'), -1);
+  scenario.node(4).kill();
+  assert.equal(offsetOf(GROUP), 7);
 });
