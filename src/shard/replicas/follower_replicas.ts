@@ -78,6 +78,8 @@ export class FollowerReplicas implements FollowerHost {
     replica.follower.hasOlderLeader = leadership.hasOlderLeader === true;
     replica.follower.isMoving = leadership.isMoving === true;
     if (isNew && replica.follower.isMoving) replica.follower.syncBeforeFirstFetch();
+    // An unfinished copy can be elected as the longest log, which ends the move too. `LogUpkeep` notices a failed sync.
+    if (leadership.leader < 0 && replica.follower.isMoving) replica.log!.flush(() => {});
     this.#options.fetchers.follow(replica, replica.follower);
   }
 

@@ -4,16 +4,36 @@ import { Call } from '../../../src/calls/table.ts';
 import { askNode } from '../clients/single_request.ts';
 import { TOPIC, TransactionScenario } from './transaction_scenario.ts';
 
+const [FORMER, NEW] = [2, 3];
+const VALUES = ['first', 'second', 'third'];
 const ALL_UNSYNCED = { keepChance: 0, tearChance: 0, ordered: true };
 
-test('a power failure just after a move takes no record that was copied', () => {
-  using scenario = new TransactionScenario({ replicas: [[2]] });
-  const values = ['first', 'second'];
-  for (const value of values) scenario.must(scenario.producing(null, 0, [value, value]));
-  const topics = [{ name: TOPIC, partitions: [{ partitionIndex: 0, replicas: [3] }] }];
-  askNode(scenario, scenario.node(2), { ...Call.AlterPartitionReassignments, version: 0 }, { topics });
-  scenario.until('the move has ended', () => scenario.leader(TOPIC) === scenario.node(3));
-  scenario.node(3).cutPower(ALL_UNSYNCED);
+function writeAndMove(scenario: TransactionScenario): void {
+  for (const value of VALUES) scenario.must(scenario.producing(null, 0, [value, value]));
+  const topics = [{ name: TOPIC, partitions: [{ partitionIndex: 0, replicas: [NEW] }] }];
+  askNode(scenario, scenario.node(FORMER), { ...Call.AlterPartitionReassignments, version: 0 }, { topics });
+}
+
+function cutPowerAfterMove(scenario: TransactionScenario): void {
+  scenario.until('the move has ended', () => scenario.leader(TOPIC) === scenario.node(NEW));
+  scenario.node(NEW).cutPower(ALL_UNSYNCED);
   scenario.recover();
-  scenario.shows(values);
+}
+
+test('a power failure just after a move takes no record that was copied', () => {
+  using scenario = new TransactionScenario({ replicas: [[FORMER]] });
+  writeAndMove(scenario);
+  cutPowerAfterMove(scenario);
+  scenario.shows(VALUES);
+});
+
+test('an unfinished copy that is elected as the longest log survives a power failure', () => {
+  using scenario = new TransactionScenario({ replicas: [[FORMER]], lines: ['replica.fetch.max.bytes=1'] });
+  writeAndMove(scenario);
+  scenario.until('one record is copied', () => scenario.stored(scenario.node(NEW), TOPIC).length === 1);
+  scenario.node(FORMER).cutPower(ALL_UNSYNCED);
+  scenario.until('the partition has no leader', () => scenario.leader(TOPIC) === undefined);
+  scenario.node(FORMER).start();
+  cutPowerAfterMove(scenario);
+  scenario.shows(['first']);
 });
