@@ -179,8 +179,9 @@ function mayRenew({ owner, renewers }: DelegationTokenRecord, principal: string)
   return principal === owner || renewers.includes(principal);
 }
 
+/** Whether logins refuse the token. A renewal in the very millisecond of its end must not bring it back. */
 function hasExpired(token: DelegationTokenRecord, wallMs: number): boolean {
-  return tokenExpiresWallMs(token) < wallMs;
+  return tokenExpiresWallMs(token) <= wallMs;
 }
 
 /** Returns the period that a client has asked for, within the limit. 0 or less asks for the limit. */

@@ -56,11 +56,17 @@ const renewer = (principalName: string, principalType = 'User') => ({ renewers: 
 test('a token can be renewed for a period at a time, up to its maximum lifetime, and not after it has expired', () => {
   const { create, renew, expire } = setUp();
   deepEqual(
-    [create(0), renew(100, 50n), renew(150, 5000n), renew(450, -1n), renew(750, 0n), renew(1001, 0n), expire(1001, 5n)],
-    [300n, 150n, 450n, 750n, 1000n, 'DELEGATION_TOKEN_EXPIRED', 'DELEGATION_TOKEN_EXPIRED'],
+    [create(0), renew(100, 50n), renew(149, 5000n), renew(448, -1n), renew(747, 0n), renew(1001, 0n), expire(1001, 5n)],
+    [300n, 150n, 449n, 748n, 1000n, 'DELEGATION_TOKEN_EXPIRED', 'DELEGATION_TOKEN_EXPIRED'],
   );
   equal(create(0, { maxLifetimeMs: 20n }, 'b'), 20n);
   equal(renew(10, 0n, 'alice', 'b'), 20n);
+});
+
+test('a token that was ended with the period 0 cannot be renewed in the same millisecond', () => {
+  const { create, renew, expire } = setUp();
+  create(0);
+  deepEqual([expire(5, 0n), renew(5, 0n)], [5n, 'DELEGATION_TOKEN_EXPIRED']);
 });
 
 test('a super user can end the token of anybody, but not prolong it', () => {
@@ -115,7 +121,7 @@ test('the sweep removes only the tokens that have expired', () => {
   const { create, sweep, image } = setUp();
   create(0);
   create(1, {}, 'b');
-  sweep(301);
+  sweep(300);
   deepEqual([...image.tokens.tokens.keys()], ['b']);
 });
 
