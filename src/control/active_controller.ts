@@ -1,5 +1,5 @@
 import { activationRecords } from '../controller/bootstrap.ts';
-import { NOT_ACTIVE, type Decider } from '../controller/decider.ts';
+import { CONFIRMATION, NOT_ACTIVE, type Decider } from '../controller/decider.ts';
 import { Decisions } from '../controller/decisions.ts';
 import type { NodeConfig } from '../config/node_config.ts';
 import type { Leadership } from '../consensus/consensus.ts';
@@ -98,6 +98,8 @@ export class ActiveController implements Decider {
     if (!this.isActive) return told(NOT_ACTIVE);
     this.#decisions.decide((state) => {
       const records = plan(state);
+      // A sole voter has no successor.
+      if (records === CONFIRMATION && !this.#options.quorum.hasOtherVoters) return [];
       // The log is idle as long as decisions write nothing.
       if (records.length > 0) this.#lastDecisionMs = this.#options.ports.clock.monotonicMs();
       return records;

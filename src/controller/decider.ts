@@ -1,7 +1,9 @@
 import type { MetadataImage } from '../metadata/metadata_image.ts';
+import { metadataRecord } from '../metadata/metadata_record.ts';
 import type { MetadataRecord } from '../metadata/records.ts';
 import type { ReplicaCounts } from '../metadata/replica_counts.ts';
 import { ErrorCode } from '../protocol/errors.ts';
+import { noOpRecord } from '../protocol/schema/metadata/no_op_record.ts';
 import type { PartitionColumns } from '../shared-memory/partition_columns.ts';
 
 /** The cluster after everything that was decided before, committed or not. Decisions are planned over it. */
@@ -25,6 +27,12 @@ export const NOT_ACTIVE: DecisionRejection = {
   errorCode: ErrorCode.NOT_CONTROLLER,
   errorMessage: 'This node is not the active controller.',
 };
+
+/**
+ * The records for a request that seems to be fulfilled already. A controller that has been replaced without hearing of it
+ * does not see what its successor has changed. It cannot commit these records, so it reports no success.
+ */
+export const CONFIRMATION: readonly MetadataRecord[] = [metadataRecord(noOpRecord, 0, {})];
 
 /** Makes decisions about the metadata of the cluster, as its active controller. */
 export interface Decider {

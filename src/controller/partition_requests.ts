@@ -16,7 +16,7 @@ import { rejectEpoch } from './broker_admission.ts';
 import type { OwnBroker } from './broker_sessions.ts';
 import { BrokerSpace } from './broker_space.ts';
 import { ImageView, type PartitionOfTopic } from './cluster_view.ts';
-import { type DecidedState, type Decider, type DecisionRejection } from './decider.ts';
+import { CONFIRMATION, type DecidedState, type Decider, type DecisionRejection } from './decider.ts';
 import { decideInParts } from './decision_parts.ts';
 import { InternalReplicas, planTransactionsMinimum } from './internal_replicas.ts';
 import { planIsrs } from './isr_changes.ts';
@@ -119,7 +119,7 @@ export class PartitionRequests {
       (reassignments) => {
         const planned = reassignments.plan(request);
         ({ responses } = planned);
-        return planned;
+        return planned.records.length > 0 ? planned : { ...planned, records: CONFIRMATION };
       },
       (rejection) =>
         answer({

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ActiveController } from '../../src/control/active_controller.ts';
-import type { DecisionRejection } from '../../src/controller/decider.ts';
+import { CONFIRMATION, type DecisionRejection } from '../../src/controller/decider.ts';
 import { appliedTo } from '../../src/metadata/image_reader.ts';
 import { IGNORED_CHANGES } from '../../src/metadata/metadata_changes.ts';
 import type { MetadataRecord } from '../../src/metadata/records.ts';
@@ -127,6 +127,24 @@ test('decisions that fill a batch to its limit together are committed', () => {
   }
   node.runUntil(() => outcomes.length === 5, 'all are told');
   assert.deepEqual(outcomes, [null, null, null, null, null]);
+});
+
+test('only a sole voter gives a confirmation without a commit', () => {
+  for (const voters of [alone, three]) {
+    const { node, controller, said } = controllerOf(new LogMachine(1), voters);
+    if (voters === three) node.lead();
+    for (const expected of [0, 1]) {
+      if (voters === three) node.fetch();
+      else node.quorum.settle();
+      node.runUntil(() => controller.isActive && said.length >= expected, 'the next records are committed');
+    }
+    const outcomes: unknown[] = [];
+    controller.decide(
+      () => CONFIRMATION,
+      (rejection) => outcomes.push(rejection),
+    );
+    assert.deepEqual(outcomes, voters === alone ? [null] : []);
+  }
 });
 
 test('settle commits also the decisions that have gathered meanwhile', () => {

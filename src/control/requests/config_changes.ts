@@ -80,7 +80,10 @@ export class ConfigChanges {
   ): void {
     this.#decisions.decide(
       validateOnly,
-      (state) => plan(this.#configsOf(state, rights)),
+      (state) => {
+        const planned = plan(this.#configsOf(state, rights));
+        return { ...planned, isRejected: planned.outcomes.every(({ errorCode }) => errorCode !== ErrorCode.NONE) };
+      },
       ({ outcomes, records }) => {
         const changed = resources.filter((_, at) => outcomes[at]!.errorCode === ErrorCode.NONE);
         if (!validateOnly && records.length > 0) this.#warnOfUnusedConfigs(changed);

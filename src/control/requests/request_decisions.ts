@@ -1,4 +1,4 @@
-import type { DecidedState, Decider, DecisionRejection } from '../../controller/decider.ts';
+import { CONFIRMATION, type DecidedState, type Decider, type DecisionRejection } from '../../controller/decider.ts';
 import { DecisionRecords } from '../../controller/decision_records.ts';
 import type { MetadataRecord } from '../../metadata/records.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
@@ -7,6 +7,8 @@ import type { ControlPorts } from '../control_ports.ts';
 /** The plan for a request: the records, and whatever the response needs. */
 interface Plan {
   readonly records: readonly MetadataRecord[];
+  /** Whether all of the request is rejected. It then writes nothing, because the client may have no rights at all. */
+  readonly isRejected?: boolean;
 }
 
 /** Makes the decisions that clients ask for. */
@@ -36,7 +38,7 @@ export class RequestDecisions {
       (state) => {
         planned = plan(state);
         if ('errorCode' in planned) return [];
-        if (!validateOnly) return planned.records;
+        if (!validateOnly) return planned.records.length > 0 || planned.isRejected ? planned.records : CONFIRMATION;
         const encoded = DecisionRecords.encode(kernels, planned.records);
         // The plan may wait for earlier decisions, and a short request can have megabytes of records.
         planned = encoded instanceof DecisionRecords ? { ...planned, records: [] } : encoded;

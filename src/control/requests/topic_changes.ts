@@ -136,7 +136,8 @@ export class TopicChanges {
       false,
       (state) => {
         const mutations = this.#quotas.mutationsOf(state, caller, STRICT_DELETION_FROM);
-        return { ...new TopicDeleter(state.image, caller.rights, mutations).plan(topics), mutations };
+        const planned = new TopicDeleter(state.image, caller.rights, mutations).plan(topics);
+        return { ...planned, mutations, isRejected: planned.records.length === 0 };
       },
       ({ outcomes, mutations }) => answer({ throttleTimeMs: mutations.throttleMs(), responses: outcomes }),
       (rejection) => answer({ responses: topics.map((topic) => ({ ...topic, ...rejection })) }),
@@ -165,7 +166,7 @@ export class TopicChanges {
         const planned = plan(state);
         if (!validateOnly) partitions = planned.partitions;
         this.#partitionsDecided += partitions;
-        return planned;
+        return { ...planned, isRejected: planned.records.length === 0 };
       },
       (planned) => {
         this.#partitionsDecided -= partitions;

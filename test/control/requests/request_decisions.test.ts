@@ -10,7 +10,7 @@ import { simKernels } from '../../simulation/ports/sim_kernels.ts';
 
 /** Makes a decision. Returns its outcome, the number of decided records, and that of lines in the log. */
 function decide(
-  planned: { readonly records: readonly MetadataRecord[] } | DecisionRejection,
+  planned: { readonly records: readonly MetadataRecord[]; readonly isRejected?: boolean } | DecisionRejection,
   validateOnly = false,
   rejection: DecisionRejection | null = null,
 ) {
@@ -42,6 +42,10 @@ test('a request is done when its records are committed', () => {
 test('a request that only validates decides nothing, but is refused if it is too large', () => {
   deepEqual(decide(settings(10_000), true), { outcome: 'done', records: 0, errors: 0 });
   deepEqual(decide(settings(10_001), true), { outcome: 'POLICY_VIOLATION', records: 0, errors: 0 });
+});
+
+test('a request that changes nothing commits a record, unless it is rejected', () => {
+  deepEqual([decide(settings(0)).records, decide({ records: [], isRejected: true }).records], [1, 0]);
 });
 
 test('a plan can refuse the whole request', () => {

@@ -21,6 +21,7 @@ import type {
   RevokeJoinTokenRequest,
   RevokeJoinTokenResponse,
 } from '../../../protocol/schema/millrace/20007_revoke_join_token.ts';
+import { memberRecord } from '../../../protocol/schema/millrace/records/member_record.ts';
 import { removeJoinTokenRecord } from '../../../protocol/schema/millrace/records/remove_join_token_record.ts';
 import type { MembershipView } from './membership_group.ts';
 
@@ -151,7 +152,8 @@ function planStay(member: Member): readonly MetadataRecord[] | string {
   if (state === MemberState.LEFT) {
     return `Node ${nodeId} has left already. To let it join again, start it with empty log directories.`;
   }
-  if (state !== MemberState.LEAVING) return [];
+  // The node may be leaving under a successor of this leader. This record changes nothing, but could not be committed then.
+  if (state !== MemberState.LEAVING) return [metadataRecord(memberRecord, 0, member)];
   return changeOf(member, { ...member, state: successorId < 0 ? MemberState.ACTIVE : MemberState.LOST });
 }
 

@@ -53,6 +53,9 @@ test('a node begins to leave, can still stay, and is never the wrong one', () =>
   assert.deepEqual(leave(2), [ErrorCode.NONE, null, 2, MemberState.LEAVING]);
   assert.deepEqual(leave(2), [ErrorCode.NONE, null, 2, MemberState.LEAVING]);
   assert.deepEqual(leave(2, true), [ErrorCode.NONE, null, 2, MemberState.ACTIVE]);
+  const { version } = group.image;
+  assert.deepEqual(leave(2, true), [ErrorCode.NONE, null, 2, MemberState.ACTIVE]);
+  assert.ok(group.image.version > version, 'only a commit shows that no other leader lets the node leave');
   assert.deepEqual(leave(1), [ErrorCode.INVALID_REQUEST, 'Node 1 is needed.', 1, MemberState.ACTIVE]);
   assert.equal(leave(9)[0], ErrorCode.RESOURCE_NOT_FOUND);
   apply(group.image, [metadataRecord(memberRecord, 0, member(2, { state: MemberState.LEFT }))]);
