@@ -81,14 +81,22 @@ function groupOf({ groupId, topics }: OffsetFetchRequest): GroupRequest {
   return { groupId, memberId: null, memberEpoch: -1, topics: named };
 }
 
-/** The response about one group in the form of early versions. Version 1 has errors for single partitions only. */
+/**
+ * Returns the response about one group in the form of early versions. Version 1 has errors for single partitions only.
+ * aiokafka reads no others in versions 2 and 3 either, and would reset its position in a partition that the response lacks.
+ */
 function single({ topics, errorCode }: GroupResponse, asked: GroupRequest, apiVersion: number): Response {
-  if (apiVersion < GROUP_ERROR_FROM && errorCode !== undefined && errorCode !== ErrorCode.NONE) {
+  // A denial has the same form as in Apache Kafka. A client usually meets it earlier, when it looks for the coordinator.
+  const listsPartitions =
+    apiVersion < (errorCode === ErrorCode.GROUP_AUTHORIZATION_FAILED ? GROUP_ERROR_FROM : ONLY_GROUP_ERROR_FROM);
+  if (listsPartitions && errorCode !== undefined && errorCode !== ErrorCode.NONE) {
+    // aiokafka gives up after COORDINATOR_NOT_AVAILABLE.
+    const ofPartition = errorCode === ErrorCode.COORDINATOR_NOT_AVAILABLE ? ErrorCode.NOT_COORDINATOR : errorCode;
     const failed = (asked.topics ?? []).map(({ name, partitionIndexes }) => ({
       name,
-      partitions: partitionIndexes.map((index) => nothingCommitted(index, errorCode)),
+      partitions: partitionIndexes.map((index) => nothingCommitted(index, ofPartition)),
     }));
-    return { topics: failed };
+    return apiVersion < GROUP_ERROR_FROM ? { topics: failed } : { errorCode, topics: failed };
   }
   return {
     errorCode,
@@ -148,3 +156,4 @@ const GROUPS_FROM = 8;
 const VERSION_BY_NAME = 9;
 const TOPIC_IDS_FROM = 10;
 const GROUP_ERROR_FROM = 2;
+const ONLY_GROUP_ERROR_FROM = 4;

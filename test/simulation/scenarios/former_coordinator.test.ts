@@ -1,7 +1,10 @@
 /** I7, I8, I17: a coordinator is cut off and replaced, but does not know it. Clients can still reach it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { ErrorCode } from '../../../src/protocol/errors.ts';
+import { offsetFetchRequest, offsetFetchResponse } from '../../../src/protocol/schema/09_offset_fetch.ts';
 import * as wire from '../../processes/transaction_exchanges.ts';
+import { askNode } from '../clients/single_request.ts';
 import { GROUP, TOPIC, TransactionScenario } from './transaction_scenario.ts';
 
 const FORMER = 2;
@@ -91,4 +94,18 @@ test('without controllers, a group coordinator needs its followers only to say t
   assert.equal(offsetOf('new'), -1);
   scenario.node(4).kill();
   assert.equal(offsetOf(GROUP), 7);
+});
+
+test('a consumer that reads only the errors of partitions learns that it has asked the wrong coordinator', () => {
+  using scenario = new TransactionScenario({ replicas: [[3, 4]] });
+  scenario.commitOffsets(null, { 0: 7 });
+  for (const version of [1, 2, 3]) {
+    const call = { request: offsetFetchRequest, response: offsetFetchResponse, version };
+    const { errorCode, topics } = askNode(scenario, scenario.node(3), call, {
+      groupId: GROUP,
+      topics: FIRST_PARTITION,
+    });
+    assert.equal(topics[0]?.partitions[0]?.errorCode, ErrorCode.NOT_COORDINATOR);
+    assert.equal(errorCode, version === 1 ? ErrorCode.NONE : ErrorCode.NOT_COORDINATOR);
+  }
 });
