@@ -16,7 +16,7 @@ import { SESSIONS_BYTES_MAX } from './fetch/fetch_sessions.ts';
 import { FollowerFetches } from './fetch/follower_fetches.ts';
 import { isTooLargeToPlan, PlanPool } from './fetch/plan_pool.ts';
 import type { ApiHandler, ApiHost } from './host.ts';
-import { mayHaveSuccessor } from './leader_check.ts';
+import { mayHaveSuccessor, referToSuccessor } from './leader_check.ts';
 import type { PartitionOutcome } from './partition_outcome.ts';
 import { askOwner } from './partition_question.ts';
 import { quorumHandler } from './quorum_request.ts';
@@ -400,7 +400,7 @@ export class FetchHandler implements ApiHandler {
     }
     const offset = plan.fetchOffset[at]!;
     if (offset < row.logStartOffset) return ErrorCode.OFFSET_OUT_OF_RANGE;
-    if (offset > row.logEndOffset) return errorBeyondEnd(plan, row, host);
+    if (offset > row.logEndOffset) return errorBeyondEnd(plan, at, row, host);
     this.#noteOffsets(plan, at);
     if (plan.replicaId >= 0 && !plan.isReported) this.#followerFetches.note(request, plan, at, row, host);
     const end = plan.endIn(row);
@@ -416,7 +416,7 @@ export class FetchHandler implements ApiHandler {
     const epoch = plan.lastFetchedEpoch[at]!;
     const offset = plan.fetchOffset[at]!;
     // The epoch has not begun here, so its end is unknown.
-    if (epoch > row.leaderEpoch) return errorBeyondEnd(plan, row, host);
+    if (epoch > row.leaderEpoch) return errorBeyondEnd(plan, at, row, host);
     if (endsInPreviousEpoch(row, epoch, offset)) return ErrorCode.NONE;
     const isCurrent = epoch === row.leaderEpoch;
     const end = isCurrent ? endOfLog(row) : plan.epochEnds.get(at);
@@ -557,9 +557,10 @@ export class FetchHandler implements ApiHandler {
 }
 
 /** Returns the error for a position that the log has not reached. */
-function errorBeyondEnd({ replicaId }: FetchPlan, row: RowSnapshot, host: ApiHost): ErrorCode {
-  const isConsumer = replicaId < 0 && replicaId !== COMPARING_TOOL;
-  return isConsumer && mayHaveSuccessor(row, host) ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.OFFSET_OUT_OF_RANGE;
+function errorBeyondEnd(plan: FetchPlan, at: number, row: RowSnapshot, host: ApiHost): ErrorCode {
+  const isConsumer = plan.replicaId < 0 && plan.replicaId !== COMPARING_TOOL;
+  if (!isConsumer || !mayHaveSuccessor(row, host)) return ErrorCode.OFFSET_OUT_OF_RANGE;
+  return referToSuccessor(plan.topics[plan.topicOf[at]!]!.topic?.name ?? '', plan.partitionIndex[at]!, host);
 }
 
 /** Busy owners can take seconds to answer. Meanwhile topics, the client's rights, its login and its session may end. */

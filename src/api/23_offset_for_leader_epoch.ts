@@ -14,7 +14,7 @@ import { clientOf } from './client_identity.ts';
 import { denial, mayOnCluster } from './denials.ts';
 import { Gathering } from './gathering.ts';
 import type { ApiHandler, ApiHost } from './host.ts';
-import { mayHaveSuccessor, rejectionOfLeader } from './leader_check.ts';
+import { mayHaveSuccessor, referToSuccessor, rejectionOfLeader } from './leader_check.ts';
 import { askOwner } from './partition_question.ts';
 import type { Request } from './request.ts';
 
@@ -74,7 +74,7 @@ export class OffsetForLeaderEpochHandler implements ApiHandler {
     into.errorCode = rejectionOfLeader(host.table, slot, asked.currentLeaderEpoch, row);
     if (into.errorCode !== ErrorCode.NONE) return;
     if (asked.leaderEpoch > row.leaderEpoch && mayHaveSuccessor(row, host)) {
-      into.errorCode = ErrorCode.NOT_LEADER_OR_FOLLOWER;
+      into.errorCode = referToSuccessor(topic, asked.partition, host);
       return;
     }
     gathering.begin();

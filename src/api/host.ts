@@ -38,7 +38,7 @@ export interface HostView {
   readonly clock: Clock;
   readonly kernels: Kernels;
   readonly log: Log;
-  readonly stalls: Pick<Stalls, 'report' | 'show' | 'clear'>;
+  readonly stalls: Pick<Stalls, 'report' | 'reportRefusal' | 'show' | 'clear'>;
   readonly audit: AuditLog;
   readonly authorizer: Authorizer;
   /** Returns the secret of a delegation token. Null if tokens are switched off. */

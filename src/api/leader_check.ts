@@ -33,6 +33,12 @@ export function mayHaveSuccessor(row: RowSnapshot, host: HostView): boolean {
   return host.followers.hasAny(row.logNumber) && !host.isMetadataFresh();
 }
 
+/** Returns the error that makes a consumer look for the successor, and tells the operator why the consumer waits. */
+export function referToSuccessor(topic: string, partition: number, host: HostView): ErrorCode {
+  host.stalls.reportRefusal('consumers beyond the end', BEYOND_END, { topic, partition }, QUIET_MS);
+  return ErrorCode.NOT_LEADER_OR_FOLLOWER;
+}
+
 /**
  * Returns the error for a read that has failed. CORRUPT_MESSAGE tells the client that the records are damaged or
  * missing. After KAFKA_STORAGE_ERROR it tries again.
@@ -40,3 +46,8 @@ export function mayHaveSuccessor(row: RowSnapshot, host: HostView): boolean {
 export function errorOfRead(failure: LogFailure | null): ErrorCode {
   return failure?.isLoss === true ? ErrorCode.CORRUPT_MESSAGE : ErrorCode.KAFKA_STORAGE_ERROR;
 }
+
+const BEYOND_END =
+  'a consumer beyond the end of a partition waits, because this broker has no current metadata and may no longer be the leader: check that it reaches an active controller';
+/** A consumer that still waits asks again within this time. */
+const QUIET_MS = 15_000;

@@ -62,6 +62,14 @@ export class Stalls {
     this.#entries.set(key, { message, fields, sinceMs, endMs: nowMs + quietMs, logged: [message] });
   }
 
+  /** Lists a stall that only a refused client reveals, and logs its start. It ends after `quietMs` without a refusal. */
+  reportRefusal(key: string, message: string, fields: StallFields, quietMs: number): void {
+    if (this.#isClosed) return;
+    const endMs = this.#entries.get(key)?.endMs ?? -Infinity;
+    if (this.#clock.monotonicMs() >= endMs) this.#log.warn(message, fields);
+    this.show(key, message, fields, { quietMs });
+  }
+
   /** Says that `key` no longer waits. Has no effect if it did not. */
   clear(key: string): void {
     this.#entries.delete(key);

@@ -246,7 +246,7 @@ export class SmallShard implements ChannelHandler {
       clock,
       kernels: simKernels,
       log,
-      stalls: { report: () => {}, show: () => {}, clear: () => {} },
+      stalls: { report: () => {}, reportRefusal: () => {}, show: () => {}, clear: () => {} },
       node: {
         ...nodeView,
         activeController: () => overrides.activeController ?? 1,

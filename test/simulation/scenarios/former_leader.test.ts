@@ -40,6 +40,23 @@ test('a former leader does not make a consumer give up an offset or epoch of its
   assert.deepEqual([own!.errorCode, next!.errorCode], [NONE, NOT_LEADER_OR_FOLLOWER]);
 });
 
+test('a consumer that must wait is logged once for each wait and shard', () => {
+  using scenario = new TransactionScenario({ replicas: [[2, 3, 4]], settings: { shards: 1 } });
+  const logged = () => scenario.node(FORMER).log.lines.filter(({ message }) => message.includes('beyond the end'));
+  cutOff(scenario);
+  for (let second = 0; second < 20; second++) {
+    errorAt(scenario, 1);
+    scenario.world.runFor(1000);
+  }
+  assert.deepEqual(
+    logged().map(({ fields }) => fields),
+    [{ topic: TOPIC, partition: 0 }],
+  );
+  scenario.world.runFor(15_000);
+  errorAt(scenario, 1);
+  assert.equal(logged().length, 2);
+});
+
 test('the only replica has no successor, so it knows what is out of range', () => {
   using scenario = new TransactionScenario({ replicas: [[2]] });
   cutOff(scenario);
