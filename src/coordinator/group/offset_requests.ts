@@ -7,6 +7,7 @@ import type { OffsetDeleteRequest, offsetDeleteResponse } from '../../protocol/s
 import type { Encodable } from '../../protocol/schema_language.ts';
 import { errorAfterOtherWrites, storageErrorForClient } from '../client_errors.ts';
 import type { RecordSink } from '../coordinator_state.ts';
+import { isWriteStall } from '../record_writer.ts';
 import { epochError } from './assigned/member_offsets.ts';
 import type { CommittedOffsets, OffsetFacts } from './committed_offsets.ts';
 import type { GroupCluster } from './group_cluster.ts';
@@ -56,9 +57,10 @@ export class OffsetRequests {
     const rejection = this.#rejectionOfFetch(group);
     if (rejection !== ErrorCode.NONE) return reject(rejection);
     const settled = (errorCode: ErrorCode): void => {
-      if (errorCode === ErrorCode.NONE) answer(this.#fetched(group, requireStable));
-      // Old consumers look for the coordinator again only after this error.
-      else reject(ErrorCode.NOT_COORDINATOR);
+      if (errorCode === ErrorCode.NONE) return answer(this.#fetched(group, requireStable));
+      // Old consumers look for the coordinator again only after NOT_COORDINATOR. But librdkafka never asks again after it.
+      const isStillCoordinator = isWriteStall(errorCode) && cluster.isMetadataFresh();
+      reject(isStillCoordinator ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS : ErrorCode.NOT_COORDINATOR);
     };
     // A consumer without an offset may jump to the end. A committed record proves that no successor has the offset.
     if (!cluster.isMetadataFresh() && this.#lacksOffset(group)) records.write([NO_CHANGE], settled);

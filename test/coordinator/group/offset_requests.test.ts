@@ -111,9 +111,9 @@ test('a commit without an outcome after offsets.commit.timeout.ms gets an error,
   deepEqual([committed.answer, stable.read()], [null, null]);
   groups.pass(1);
   deepEqual(codesOf(committed), [ErrorCode.COORDINATOR_NOT_AVAILABLE]);
-  deepEqual(stable.read(), { error: ErrorCode.NOT_COORDINATOR });
+  deepEqual(stable.read(), { error: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS });
   // The timeout of the commit has passed, so a new request does not wait for it.
-  deepEqual(groups.fetched(true), { error: ErrorCode.NOT_COORDINATOR });
+  deepEqual(groups.fetched(true), { error: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS });
   groups.log.commitNext();
   deepEqual(groups.fetched(true), { [`${TOPIC}-0`]: 1 });
 });
