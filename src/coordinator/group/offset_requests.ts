@@ -152,7 +152,11 @@ export class OffsetRequests {
   #fetchedPartition(group: string, topic: string, partitionIndex: number, requireStable: boolean): FetchedPartition {
     const { offsets, transactional } = this.#options;
     if (requireStable && transactional.isUnstable(group, topic, partitionIndex)) {
-      return { ...nothingCommitted(partitionIndex), errorCode: ErrorCode.UNSTABLE_OFFSET_COMMIT };
+      return {
+        ...nothingCommitted(partitionIndex),
+        committedOffset: ASK_AGAIN,
+        errorCode: ErrorCode.UNSTABLE_OFFSET_COMMIT,
+      };
     }
     const facts = offsets.committed(group, topic, partitionIndex);
     if (facts === undefined || isOfFormerTopic(this.#options, topic, facts)) return nothingCommitted(partitionIndex);
@@ -184,6 +188,11 @@ function rejectionOfDelete(groupId: string, group: Group | undefined): ErrorCode
     : ErrorCode.NON_EMPTY_GROUP;
 }
 
+/**
+ * The offset beside UNSTABLE_OFFSET_COMMIT. librdkafka uses it despite the error if its assignment has changed meanwhile.
+ * After -1 it would reset its position. This value is its RD_KAFKA_OFFSET_STORED, which makes it ask again.
+ */
+const ASK_AGAIN = -1000;
 /** A tombstone for an offset that cannot exist, because no topic has an empty name. */
 const NO_CHANGE = offsetRecord('', '', 0, null);
 /** Size of a partition in the response to OffsetFetch, without its metadata. */

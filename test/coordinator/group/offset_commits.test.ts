@@ -3,6 +3,7 @@ import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { ErrorCode } from '../../../src/protocol/errors.ts';
+import { offsetFetchRequest, offsetFetchResponse } from '../../../src/protocol/schema/09_offset_fetch.ts';
 import { GROUP, GroupMachine, TOPIC } from '../machine.ts';
 
 const { NONE, COORDINATOR_NOT_AVAILABLE: UNAVAILABLE, COORDINATOR_LOAD_IN_PROGRESS: LOADING } = ErrorCode;
@@ -30,6 +31,16 @@ test('in every version, offsets take effect with the commit of their transaction
     groups.writeMarker(5, false);
     deepEqual([groups.fetched(true), groups.restarted().fetched(true)], [{ [P0]: 2 }, { [P0]: 2 }]);
   }
+});
+
+test('a pending offset comes with the value after which librdkafka asks again', () => {
+  const groups = new GroupMachine();
+  groups.commit({ 0: 1 });
+  groups.commitInTransaction({ 0: 2 });
+  const request = { groupId: '', topics: [], groups: [{ groupId: GROUP, topics: null }], requireStable: true };
+  const { answer } = groups.ask(offsetFetchRequest, offsetFetchResponse, 9, request);
+  const { errorCode, committedOffset } = answer!.groups[0]!.topics[0]!.partitions[0]!;
+  deepEqual([errorCode, committedOffset], [ErrorCode.UNSTABLE_OFFSET_COMMIT, -1000]);
 });
 
 test('the transaction coordinator is not asked about an open transaction, nor about a request that cannot succeed', () => {
