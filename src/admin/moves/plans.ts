@@ -14,7 +14,11 @@ type Move = PartitionState & { readonly to: number[] };
 
 /** Works out the moves that reach a goal, and changes nothing. Rejects if one of them is impossible or unsafe. */
 export async function planMoves(cluster: ClusterClient, goal: MoveGoal): Promise<MovePlan> {
-  if (goal.kind === 'drain') await cluster.retrying(() => checkViewsAgree(cluster, goal.nodeIds));
+  if (goal.kind === 'drain') {
+    // The controller must answer first, because a node that is still cut off reaches no broker that could disagree.
+    await ongoingMoves(cluster);
+    await cluster.retrying(() => checkViewsAgree(cluster, goal.nodeIds));
+  }
   const brokers = await registeredBrokers(cluster);
   const partitions = (await existingTopics(cluster, topicsOf(goal))).flatMap(partitionsOf);
   const racks = new Map(brokers.map(({ nodeId, rack }) => [nodeId, rack]));

@@ -2,6 +2,8 @@ import { rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ClusterClient } from '../../../src/admin/cluster_client.ts';
 import { checkNothingHidden, checkViewsAgree, latecomers } from '../../../src/admin/moves/leftovers.ts';
+import { planMoves } from '../../../src/admin/moves/plans.ts';
+import { ApiKey } from '../../../src/protocol/api_keys.ts';
 import { ErrorCode } from '../../../src/protocol/errors.ts';
 
 test('only a user who may describe all topics can drain a broker that is down', async () => {
@@ -49,6 +51,20 @@ test('a drain is not planned while a broker has an old view of its replicas', as
   } as unknown as ClusterClient;
   await rejects(checkViewsAgree(cluster, [2]), /brokers 1 and 3 disagree/);
   await checkViewsAgree(cluster, [3]);
+});
+
+test('a node that was cut off compares its view once it reaches the controller again', async () => {
+  const reachable = [3];
+  const cluster = {
+    options: {},
+    retrying: (work: () => Promise<unknown>) => work(),
+    askAny({ request }: { request: { apiKey: number } }) {
+      if (request.apiKey === ApiKey.ListPartitionReassignments) reachable.push(1);
+      return { errorCode: 0, brokers: [], topics: [] };
+    },
+    gather: () => ({ answers: reachable.map((nodeId) => ({ nodeId, view: `of ${nodeId}` })), missing: [] }),
+  } as unknown as ClusterClient;
+  await rejects(planMoves(cluster, { kind: 'drain', nodeIds: [2] }), /brokers 3 and 1 disagree/);
 });
 
 test('a drain fails if a topic that its user may not describe has arrived meanwhile', async () => {
