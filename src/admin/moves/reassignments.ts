@@ -91,18 +91,38 @@ export async function cancelMoves(cluster: ClusterClient, moves: readonly Ongoin
   const inSync = new Map(topics.flatMap(partitionsOf).map((one) => [partitionName(one), one.isr]));
   // A dead broker counts as in sync until it is fenced.
   const silent = new Set((await replicaSizes(cluster, moves)).missing.map(({ nodeId }) => nodeId));
+  // A broker that was cut off can reach the controller before it has the newest metadata.
+  const ofLeaders = await inSyncAtReceivers(cluster, moves, silent);
   const safe: OngoingMove[] = [];
   const refused: PartitionOutcomes['partitions'] = [];
   for (const move of moves) {
-    const danger = dangerOfCancelling(move, inSync.get(partitionName(move)), silent);
+    const name = partitionName(move);
+    const isr = inSync.get(name);
+    const danger =
+      dangerOfCancelling(move, isr, silent) ?? dangerOfCancelling(move, ofLeaders.get(name) ?? isr, silent);
     if (danger === null) safe.push(move);
-    else refused.push({ topic: move.topic, partition: move.partition, error: `${partitionName(move)}: ${danger}` });
+    else refused.push({ topic: move.topic, partition: move.partition, error: `${name}: ${danger}` });
   }
   const { partitions } = await alterReassignments(cluster, safe, () => null);
   // A move that has just ended also has only its new replicas in sync, but leaves nothing to warn of.
   const left = refused.length === 0 ? [] : await orFailure(ongoingMoves(cluster));
   const moving = new Set((left instanceof AdminError ? moves : left).map(partitionName));
   return { partitions: [...partitions, ...refused.filter((one) => moving.has(partitionName(one)))] };
+}
+
+/** Asks the brokers that get new replicas for the ISR of the partitions that they lead. */
+async function inSyncAtReceivers(
+  cluster: ClusterClient,
+  moves: readonly OngoingMove[],
+  silent: ReadonlySet<number>,
+): Promise<Map<string, number[]>> {
+  const names = [...new Set(moves.map(({ topic }) => topic))];
+  const receivers = new Set(moves.flatMap(({ adding }) => adding)).difference(silent);
+  const { answers } = await cluster.gather(receivers, async (nodeId) => {
+    const { topics } = await cluster.metadataAt(nodeId, names);
+    return topics.flatMap(partitionsOf).filter(({ leader }) => leader === nodeId);
+  });
+  return new Map(answers.flat().map((one) => [partitionName(one), one.isr]));
 }
 
 /** @param isr undefined if the user may not describe the topic, whose moves the controller lists nevertheless */

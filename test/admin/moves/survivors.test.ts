@@ -16,6 +16,7 @@ function clusterWithSilentBroker(isrNodes = [1, 2], isMoving = false): ClusterCl
     options: {},
     learn() {},
     metadata: () => Promise.resolve({ topics: [{ name: 't', errorCode: 0, partitions }] }),
+    metadataAt: () => Promise.resolve({ topics: [] }),
     askAny: () => Promise.resolve(response),
     ask: (nodeId: number) =>
       nodeId === 1 ? Promise.resolve(response) : Promise.reject(new AdminError('unavailable', 'broker 2 is silent')),
@@ -36,4 +37,15 @@ test('the last copy is not left to a broker that does not answer', async () => {
     (await cancelMoves(clusterWithSilentBroker(isr, true), [move])).partitions[0]!.error!;
   match(await refusalWith([1, 2]), /cancelling would lose records/);
   match(await refusalWith([2]), /could delete the last copy/);
+});
+
+test('a move is not cancelled by old metadata if a new replica leads and is alone in sync', async () => {
+  const cluster = clusterWithSilentBroker([2], true);
+  const partitions = [{ partitionIndex: 0, leaderId: 1, replicaNodes: [1, 2], isrNodes: [1] }];
+  Object.assign(cluster, {
+    ask: () => ({ errorCode: 0, results: [] }),
+    metadataAt: () => ({ topics: [{ name: 't', partitions }] }),
+  });
+  const move = { topic: 't', partition: 0, replicas: [1, 2], adding: [1], removing: [2] };
+  match(String((await cancelMoves(cluster, [move])).partitions[0]?.error), /cancelling would lose records/);
 });
