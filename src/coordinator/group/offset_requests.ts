@@ -56,14 +56,15 @@ export class OffsetRequests {
     const reject = (errorCode: ErrorCode): void => answer({ groupId: group.groupId, topics: [], errorCode });
     const rejection = this.#rejectionOfFetch(group);
     if (rejection !== ErrorCode.NONE) return reject(rejection);
+    // A consumer without an offset may jump to the end. A committed record proves that no successor has the offset.
+    const needsProof = !cluster.isMetadataFresh() && this.#lacksOffset(group);
     const settled = (errorCode: ErrorCode): void => {
       if (errorCode === ErrorCode.NONE) return answer(this.#fetched(group, requireStable));
       // Old consumers look for the coordinator again only after NOT_COORDINATOR. But librdkafka never asks again after it.
-      const isStillCoordinator = isWriteStall(errorCode) && cluster.isMetadataFresh();
-      reject(isStillCoordinator ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS : ErrorCode.NOT_COORDINATOR);
+      const shouldWait = isWriteStall(errorCode) && (needsProof || cluster.isMetadataFresh());
+      reject(shouldWait ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS : ErrorCode.NOT_COORDINATOR);
     };
-    // A consumer without an offset may jump to the end. A committed record proves that no successor has the offset.
-    if (!cluster.isMetadataFresh() && this.#lacksOffset(group)) records.write([NO_CHANGE], settled);
+    if (needsProof) records.write([NO_CHANGE], settled);
     else if (requireStable) records.afterWrites(settled);
     else settled(ErrorCode.NONE);
   }

@@ -94,6 +94,9 @@ test('without controllers, a group coordinator needs its followers only to say t
   assert.equal(offsetOf('new'), -1);
   scenario.node(4).kill();
   assert.equal(offsetOf(GROUP), 7);
+  const sent = scenario.send(wire.fetchingOffsets('new', true, FIRST_PARTITION), scenario.node(FORMER));
+  scenario.until('the broker responds', () => sent.result !== undefined);
+  assert.equal(sent.result!.errorCode, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
 });
 
 test('a consumer that reads only the errors of partitions learns that it has asked the wrong coordinator', () => {
