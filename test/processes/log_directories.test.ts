@@ -213,12 +213,13 @@ test(
       await written.produceWhenThereIsSpace(client, full, `${count} ${value}`);
     }
     assert.equal(await written.produce(client, full, value), ErrorCode.kafkaStorageError);
-    assert.equal(await written.produce(client, neighbour, 'small'), ErrorCode.kafkaStorageError);
     await broker.line(/a log directory is full/);
     for (const partition of others) assert.equal(await written.produce(client, partition, value), ErrorCode.none);
     // Existing records can be read. Refused ones are not there.
     await written.check(client, full);
     await new CommandRunner(`127.0.0.1:${broker.port}`).expect('cluster health', /has a full log directory/, 1);
+    // Each shard learns of the full directory in its next turn. Until then, it stores a record that fits.
+    assert.equal(await written.produce(client, neighbour, 'small'), ErrorCode.kafkaStorageError);
     const linesWhileFull = broker.lines.length;
     rmSync(ballast);
     for (let partition = 0; partition < partitions; partition++) {
