@@ -10,20 +10,17 @@ import { GROUP, TOPIC, TransactionScenario } from './transaction_scenario.ts';
 const FORMER = 2;
 
 function cutOffCoordinator(scenario: TransactionScenario): void {
-  const others = [1, 3, 4].map((id) => scenario.node(id).host);
-  scenario.internet.partition([scenario.node(FORMER).host], others);
+  scenario.isolate(FORMER);
   scenario.until('another broker coordinates', () => scenario.leader(wire.TRANSACTIONS) === scenario.node(3));
 }
 
 /** Checks that the former coordinator's response makes a client try again. */
 function assertRetriable(scenario: TransactionScenario, exchange: wire.Exchange): void {
-  const sent = scenario.send(exchange, scenario.node(FORMER));
-  scenario.until('the former coordinator responds', () => sent.result !== undefined);
-  const { errorCode } = sent.result!;
+  const errorCode = scenario.errorFrom(FORMER, exchange);
   assert.ok(wire.PASSING.includes(errorCode), `${exchange.call.request.name} got the code ${errorCode}`);
 }
 
-test('a former coordinator does not confirm a commit because it takes it for a retry of the last one', () => {
+test('a former coordinator does not mistake a new commit for a retry of the last one', () => {
   using scenario = new TransactionScenario({ replicas: [[2, 3, 4]] });
   const producer = scenario.init('writer', 1);
   scenario.write(producer, 'first');
@@ -57,7 +54,7 @@ for (const protocol of [1, 2] as const) {
   });
 }
 
-test('a former coordinator does not confirm an addition because the last transaction had the partition', () => {
+test('a former coordinator does not mistake a new addition for a retry in the last transaction', () => {
   using scenario = new TransactionScenario({ replicas: [[3, 4]] });
   const producer = scenario.init('writer', 1);
   scenario.write(producer, 'first');
@@ -94,9 +91,8 @@ test('without controllers, a group coordinator needs its followers only to say t
   assert.equal(offsetOf('new'), -1);
   scenario.node(4).kill();
   assert.equal(offsetOf(GROUP), 7);
-  const sent = scenario.send(wire.fetchingOffsets('new', true, FIRST_PARTITION), scenario.node(FORMER));
-  scenario.until('the broker responds', () => sent.result !== undefined);
-  assert.equal(sent.result!.errorCode, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
+  const errorCode = scenario.errorFrom(FORMER, wire.fetchingOffsets('new', true, FIRST_PARTITION));
+  assert.equal(errorCode, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
 });
 
 test('a consumer that reads only the errors of partitions learns that it has asked the wrong coordinator', () => {

@@ -15,15 +15,12 @@ const { NONE, NOT_LEADER_OR_FOLLOWER, OFFSET_OUT_OF_RANGE } = ErrorCode;
 const FORMER = 2;
 
 function cutOff(scenario: TransactionScenario): void {
-  const others = [1, 3, 4].map((id) => scenario.node(id).host);
-  scenario.internet.partition([scenario.node(FORMER).host], others);
+  scenario.isolate(FORMER);
   scenario.world.runFor(LEASE_MS);
 }
 
 function errorAt(scenario: TransactionScenario, offset: number): number {
-  const sent = scenario.send(wire.readingCommitted(TOPIC, 0, offset), scenario.node(FORMER));
-  scenario.until('the broker responds', () => sent.result !== undefined);
-  return sent.result!.errorCode;
+  return scenario.errorFrom(FORMER, wire.readingCommitted(TOPIC, 0, offset));
 }
 
 test('a former leader does not make a consumer give up an offset or epoch of its successor', () => {

@@ -74,10 +74,7 @@ test('idle followers hear of a deletion that ends within an open transaction', (
 const departures: Readonly<Record<string, (scenario: TransactionScenario) => void>> = {
   'is killed': (scenario) => scenario.node(3).kill(),
   stops: (scenario) => scenario.node(3).stop(),
-  'is cut off without a word': (scenario) => {
-    const others = [1, 2, 4].map((id) => scenario.node(id).host);
-    scenario.internet.partition([scenario.node(3).host], others);
-  },
+  'is cut off without a word': (scenario) => scenario.isolate(3),
 };
 for (const [departure, depart] of Object.entries(departures)) {
   test(`a leader ${departure} when one of its two markers is committed, and the other goes to its successor`, () => {

@@ -111,6 +111,13 @@ export class TransactionScenario implements Disposable {
     this.poll('all replicas are in sync', () => areInSync(this.#truth));
   }
 
+  /** Cuts a node off from all other nodes. The client still reaches it. */
+  isolate(id: number): void {
+    const { host } = this.node(id);
+    const others = this.nodes.all.map((node) => node.host).filter((other) => other !== host);
+    this.internet.partition([host], others);
+  }
+
   /** Kills the leader of a partition, and lets it return as a follower. */
   failOver(topic: string, partition = 0): void {
     const former = this.leader(topic, partition)!;
@@ -135,6 +142,13 @@ export class TransactionScenario implements Disposable {
       closed: () => (sent.result ??= null),
     });
     return sent;
+  }
+
+  /** Sends a request once to this node, whether it leads or not, and returns the error code. */
+  errorFrom(id: number, exchange: Exchange): number {
+    const sent = this.send(exchange, this.node(id));
+    this.until(`node ${id} responds`, () => sent.result !== undefined);
+    return sent.result!.errorCode;
   }
 
   /** Repeats a request while it is lost or gets one of the passing errors. */
