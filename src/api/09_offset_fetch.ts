@@ -83,7 +83,7 @@ function groupOf({ groupId, topics }: OffsetFetchRequest): GroupRequest {
 
 /**
  * Returns the response about one group in the form of early versions. Version 1 has errors for single partitions only.
- * aiokafka reads no others in versions 2 and 3 either, and would reset its position in a partition that the response lacks.
+ * Versions 2 and 3 get them too, because aiokafka ignores the group's error and would reset its position.
  */
 function single({ topics, errorCode }: GroupResponse, asked: GroupRequest, apiVersion: number): Response {
   // A denial has the same form as in Apache Kafka. A client usually meets it earlier, when it looks for the coordinator.

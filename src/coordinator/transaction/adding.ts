@@ -50,6 +50,7 @@ export function decideVerify(current: Transaction | undefined, request: Addition
   const errorCode = checkProducer(current, request);
   if (current === undefined || errorCode !== ErrorCode.NONE) return answer(errorCode);
   if (isPrepared(current)) return interim(ErrorCode.CONCURRENT_TRANSACTIONS);
+  // The caller rejects a missing partition, and that is a final answer.
   return current.partitions.hasAll(request.topics) ? interim(ErrorCode.NONE) : answer(ErrorCode.NONE);
 }
 

@@ -37,7 +37,7 @@ export type Phase = (typeof PHASES)[number];
 
 /** What the rules make of a request. */
 export type Decision =
-  /** Nothing changes. A client acts on this for good, so the coordinator first confirms that it has no successor. */
+  /** Nothing changes. The answer is final, so the coordinator first confirms that it has not been replaced. */
   | { readonly kind: 'answer'; readonly errorCode: ErrorCode }
   /** Nothing changes, and the client goes on or tries again. The outcome of its transaction is still to be decided. */
   | { readonly kind: 'interim'; readonly errorCode: ErrorCode }

@@ -152,7 +152,7 @@ function planStay(member: Member): readonly MetadataRecord[] | string {
   if (state === MemberState.LEFT) {
     return `Node ${nodeId} has left already. To let it join again, start it with empty log directories.`;
   }
-  // The node may be leaving under a successor of this leader. This record changes nothing, but could not be committed then.
+  // This record changes nothing. Its commit proves that there is no newer leader, which could have told the node to leave.
   if (state !== MemberState.LEAVING) return [metadataRecord(memberRecord, 0, member)];
   return changeOf(member, { ...member, state: successorId < 0 ? MemberState.ACTIVE : MemberState.LOST });
 }
