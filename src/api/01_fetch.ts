@@ -369,6 +369,8 @@ export class FetchHandler implements ApiHandler {
     if (plan.replicaId >= 0 && !plan.isReported) {
       plan.isReported = true;
       this.#followerFetches.send(host);
+      // No partition is known to a client without the rights of a follower.
+      if (known > 0) host.followerContacts.fetched(plan.replicaId, host.wallMs);
     }
     return hasError || known === 0 || plan.availableBytes() >= plan.minBytes;
   }

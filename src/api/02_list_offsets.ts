@@ -15,7 +15,7 @@ import { denial, mayOnCluster } from './denials.ts';
 import { COMPARING_TOOL } from './fetch/fetch_plan.ts';
 import { Gathering } from './gathering.ts';
 import type { ApiHandler, ApiHost } from './host.ts';
-import { errorOfRead, rejectionOfLeader } from './leader_check.ts';
+import { errorOfRead, mayUnderstateChangelog, referToSuccessor, rejectionOfLeader } from './leader_check.ts';
 import { askOwner } from './partition_question.ts';
 import type { Request } from './request.ts';
 
@@ -110,8 +110,13 @@ export class ListOffsetsHandler implements ApiHandler {
       done();
     };
     const timestamp = Number(asked.timestamp);
+    const isLatest = timestamp === listOffsetsTimestamp.latest;
+    if (isLatest && readBy !== 'replica' && mayUnderstateChangelog(name, row, host)) {
+      into.errorCode = referToSuccessor(name, asked.partitionIndex, host);
+      return done();
+    }
     into.leaderEpoch = row.leaderEpoch;
-    if (timestamp === listOffsetsTimestamp.latest) {
+    if (isLatest) {
       if (isEndUnknown) return notAvailable();
       into.offset = end;
       return done();

@@ -19,6 +19,7 @@ import type { Log } from '../port/log.ts';
 import type { AuditLog } from '../security/audit_log.ts';
 import type { Authorizer } from '../security/authorizer/authorizer.ts';
 import type { CounterBlock } from '../shared-memory/counters.ts';
+import type { FollowerContacts } from '../shared-memory/follower_contacts.ts';
 import type { FollowerTable } from '../shared-memory/follower_table.ts';
 import type { MarkerCounts } from '../shared-memory/marker_counts.ts';
 import type { PartitionColumns } from '../shared-memory/partition_columns.ts';
@@ -50,6 +51,7 @@ export interface HostView {
   readonly table: PartitionTable;
   readonly columns: PartitionColumns;
   readonly followers: FollowerTable;
+  readonly followerContacts: FollowerContacts;
   /** Limits what followers fetch from this node. */
   readonly leaderQuota: ReplicationQuota;
   readonly quotas: HandlerQuotas;

@@ -1,5 +1,6 @@
 import type { LogFailure } from '../log/log_failure.ts';
 import { ErrorCode } from '../protocol/errors.ts';
+import { PartitionState } from '../shared-memory/partition_columns.ts';
 import { replicaState, type PartitionTable, type RowSnapshot } from '../shared-memory/partition_table.ts';
 import type { HostView } from './host.ts';
 
@@ -33,6 +34,22 @@ export function mayHaveSuccessor(row: RowSnapshot, host: HostView): boolean {
   return host.followers.hasAny(row.logNumber) && !host.isMetadataFresh();
 }
 
+/**
+ * Whether this leader must not say where a changelog of Kafka Streams ends, because a successor may have committed more. Streams
+ * would restore its store only up to there, and overwrite the later updates. The end of other topics is always stated, so that
+ * they can be read from the last broker that survives.
+ */
+export function mayUnderstateChangelog(topic: string, row: RowSnapshot, host: HostView): boolean {
+  if (!topic.endsWith('-changelog') || !mayHaveSuccessor(row, host)) return false;
+  const state = new PartitionState();
+  if (!host.columns.read(row.slot, state)) return true;
+  // A broker that is fenced loses all its partitions, so a successor no longer fetches from it.
+  const wallMs = host.clock.wallMs();
+  return [...state.isr, ...state.eligibleLeaderReplicas].some(
+    (nodeId) => nodeId !== state.leader && !host.followerContacts.keepsFetching(nodeId, wallMs),
+  );
+}
+
 /** Returns the error that makes a consumer look for the successor, and tells the operator why the consumer waits. */
 export function referToSuccessor(topic: string, partition: number, host: HostView): ErrorCode {
   host.stalls.reportRefusal('consumers beyond the end', BEYOND_END, { topic, partition }, QUIET_MS);
@@ -48,6 +65,6 @@ export function errorOfRead(failure: LogFailure | null): ErrorCode {
 }
 
 const BEYOND_END =
-  'a consumer beyond the end of a partition waits, because this broker has no current metadata and may no longer be the leader: check that it reaches an active controller';
+  'a client that reads beyond the end of a partition, or asks for the end of a changelog, waits because this broker has no current metadata and may no longer be the leader: check that it reaches an active controller';
 /** A consumer that still waits asks again within this time. */
 const QUIET_MS = 15_000;

@@ -87,6 +87,7 @@ export class Requests implements ApiHost, AppendSink {
   readonly table: PartitionTable;
   readonly columns: PartitionColumns;
   readonly followers: FollowerTable;
+  readonly followerContacts: HostView['followerContacts'];
   readonly leaderQuota: ReplicationQuota;
   readonly quotas: ClientQuotas;
   readonly telemetry: HostView['telemetry'];
@@ -137,6 +138,7 @@ export class Requests implements ApiHost, AppendSink {
     this.table = options.table;
     this.columns = options.columns;
     this.followers = options.followers;
+    this.followerContacts = options.followerContacts;
     this.leaderQuota = options.leaderQuota;
     this.quotas = options.quotas;
     this.telemetry = options.telemetry;

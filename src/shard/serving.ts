@@ -91,6 +91,7 @@ export function buildServing(options: ServingOptions, network: ShardNetwork, rep
     table,
     columns: memory.columns,
     followers: memory.followers,
+    followerContacts: memory.followerContacts,
     leaderQuota: new ReplicationQuota(memory.replicationRates, 'leader', config.nodeId),
     quotas: new ClientQuotas(meterContext(ports, config, memory), image.quotas, timer),
     telemetry: new ClientTelemetry(config.telemetry, ports, image.configs, counters),

@@ -7,6 +7,7 @@ import { indexTailStride } from './index_tail.ts';
 import { listenerFactsBytes } from './listener_facts.ts';
 import { logDirectoryStatesBytes } from './log_directory_states.ts';
 import { noticesBytes } from './notices.ts';
+import { followerContactsBytes } from './follower_contacts.ts';
 import { followerBlockBytes } from './follower_table.ts';
 import { idListsBytes, partitionColumnsBytes } from './partition_columns.ts';
 import { rowStride } from './partition_table.ts';
@@ -72,6 +73,7 @@ export interface SharedGeometry {
  * | notices | one set of changed partitions per thread | notices.ts |
  * | rows | state of each local replica | partition_table.ts |
  * | followers, indexTails | what else open logs need | follower_table.ts, index_tail.ts |
+ * | followerContacts | when other brokers have fetched as followers | follower_contacts.ts |
  * | partitionColumns, idLists | metadata of each partition of the cluster | partition_columns.ts, id_lists.ts |
  * | segmentHeaps, arenas | one per shard, indexed by thread number − 1 | segment_lists.ts, arena.ts |
  * | logDirectories | state and write rate limit of each log directory | log_directory_states.ts, disk_throttles.ts |
@@ -92,6 +94,7 @@ export interface SharedMemory {
   readonly notices: SharedArrayBuffer;
   readonly rows: SharedArrayBuffer;
   readonly followers: SharedArrayBuffer;
+  readonly followerContacts: SharedArrayBuffer;
   readonly indexTails: SharedArrayBuffer;
   readonly partitionColumns: SharedArrayBuffer;
   readonly idLists: SharedArrayBuffer;
@@ -160,6 +163,7 @@ export function allocateSharedMemory(
     notices: shared(threads * noticesBytes(geometry.partitionsMax)),
     rows: shared(geometry.partitionsMax * rowStride),
     followers: shared(geometry.logsMax * followerBlockBytes),
+    followerContacts: shared(followerContactsBytes),
     indexTails: shared(geometry.logsMax * indexTailStride),
     partitionColumns: shared(partitionColumnsBytes(geometry.partitionsMax)),
     idLists: shared(idListsBytes(geometry.partitionsMax)),

@@ -6,6 +6,7 @@ import { ConnectionLimits } from './connection_limits.ts';
 import { CounterBlock } from './counters.ts';
 import { DiskThrottles } from './disk_throttles.ts';
 import { Doorbell } from './doorbell.ts';
+import { FollowerContacts } from './follower_contacts.ts';
 import { FollowerTable } from './follower_table.ts';
 import { IndexTailReader, IndexTailWriter } from './index_tail.ts';
 import type { SharedGeometry, SharedMemory } from './layout.ts';
@@ -44,6 +45,7 @@ export class ThreadMemory {
   readonly table: PartitionTable;
   readonly columns: PartitionColumns;
   readonly followers: FollowerTable;
+  readonly followerContacts: FollowerContacts;
   readonly segments: SegmentListReader;
   readonly indexTails: IndexTailReader;
   readonly logDirectories: LogDirectoryStates;
@@ -79,6 +81,7 @@ export class ThreadMemory {
     this.table = new PartitionTable(memory.rows, threads.keepsLoadOrder);
     this.columns = new PartitionColumns(memory.partitionColumns, memory.idLists, geometry.partitionsMax);
     this.followers = new FollowerTable(memory.followers);
+    this.followerContacts = new FollowerContacts(memory.followerContacts);
     this.segments = new SegmentListReader(memory.segmentHeaps);
     this.indexTails = new IndexTailReader(memory.indexTails);
     this.logDirectories = new LogDirectoryStates(memory.logDirectories);

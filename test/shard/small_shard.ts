@@ -257,6 +257,7 @@ export class SmallShard implements ChannelHandler {
       table: memory.table,
       columns: memory.columns,
       followers: memory.followers,
+      followerContacts: memory.followerContacts,
       leaderQuota: new ReplicationQuota(memory.replicationRates, 'leader', nodeView.nodeId),
       quotas: new ClientQuotas(
         meterContext({ entropy: { fill: () => {}, uint32: () => 7 }, log }, resolveNode(''), memory),

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { LEASE_MS } from '../../../src/metadata/published_offset.ts';
 import { ErrorCode } from '../../../src/protocol/errors.ts';
+import { listOffsetsRequest, listOffsetsResponse } from '../../../src/protocol/schema/02_list_offsets.ts';
 import {
   offsetForLeaderEpochRequest,
   offsetForLeaderEpochResponse,
@@ -12,7 +13,8 @@ import { askNode } from '../clients/single_request.ts';
 import { TOPIC, TransactionScenario } from './transaction_scenario.ts';
 
 const { NONE, NOT_LEADER_OR_FOLLOWER, OFFSET_OUT_OF_RANGE } = ErrorCode;
-const FORMER = 2;
+const [CONTROLLER, FORMER] = [1, 2];
+const CHANGELOG = 'shop-totals-changelog';
 
 function cutOff(scenario: TransactionScenario): void {
   scenario.isolate(FORMER);
@@ -21,6 +23,17 @@ function cutOff(scenario: TransactionScenario): void {
 
 function errorAt(scenario: TransactionScenario, offset: number): number {
   return scenario.errorFrom(FORMER, wire.readingCommitted(TOPIC, 0, offset));
+}
+
+function errorOfEnd(scenario: TransactionScenario, name: string): number {
+  const call = { request: listOffsetsRequest, response: listOffsetsResponse, version: 7 };
+  const body = { replicaId: -1, topics: [{ name, partitions: [{ partitionIndex: 0, timestamp: -1n }] }] };
+  return askNode(scenario, scenario.node(FORMER), call, body).topics[0]!.partitions[0]!.errorCode;
+}
+
+function createChangelog(scenario: TransactionScenario): void {
+  scenario.create(CHANGELOG, [[2, 3, 4]], {});
+  scenario.poll('the changelog is served', () => errorOfEnd(scenario, CHANGELOG) === NONE);
 }
 
 test('a former leader does not make a consumer give up an offset or epoch of its successor', () => {
@@ -58,4 +71,25 @@ test('the only replica has no successor, so it knows what is out of range', () =
   using scenario = new TransactionScenario({ replicas: [[2]] });
   cutOff(scenario);
   assert.equal(errorAt(scenario, 1), OFFSET_OUT_OF_RANGE);
+});
+
+test('a former leader does not tell Kafka Streams where a changelog ends', () => {
+  using scenario = new TransactionScenario({ replicas: [[2, 3, 4]] });
+  createChangelog(scenario);
+  cutOff(scenario);
+  assert.deepEqual([errorOfEnd(scenario, CHANGELOG), errorOfEnd(scenario, TOPIC)], [NOT_LEADER_OR_FOLLOWER, NONE]);
+});
+
+test('without controllers, a leader states the end of a changelog while all in-sync followers fetch', () => {
+  using scenario = new TransactionScenario({ replicas: [[2, 3, 4]] });
+  createChangelog(scenario);
+  scenario.world.runFor(1000);
+  scenario.isolate(CONTROLLER);
+  for (let second = 0; second < 20; second++) {
+    scenario.world.runFor(1000);
+    assert.equal(errorOfEnd(scenario, CHANGELOG), NONE);
+  }
+  scenario.isolate(4);
+  scenario.world.runFor(3000);
+  assert.equal(errorOfEnd(scenario, CHANGELOG), NOT_LEADER_OR_FOLLOWER);
 });

@@ -75,9 +75,9 @@ export class TransactionScenario implements Disposable {
       wall.jump(this.node(1).wall.nowMs() - wall.nowMs());
     }
     this.recover();
-    this.#create(TOPIC, replicas, configs);
-    this.#create(wire.OFFSETS, [[2, 3, 4]], { 'min.insync.replicas': '2', ...configs });
-    this.#create(wire.TRANSACTIONS, [[2, 3, 4]], { 'min.insync.replicas': '2' });
+    this.create(TOPIC, replicas, configs);
+    this.create(wire.OFFSETS, [[2, 3, 4]], { 'min.insync.replicas': '2', ...configs });
+    this.create(wire.TRANSACTIONS, [[2, 3, 4]], { 'min.insync.replicas': '2' });
     this.#watch = start.move();
   }
 
@@ -254,7 +254,7 @@ export class TransactionScenario implements Disposable {
     this.#watch.dispose();
   }
 
-  #create(name: string, replicas: readonly (readonly number[])[], values: Readonly<Record<string, string>>): void {
+  create(name: string, replicas: readonly (readonly number[])[], values: Readonly<Record<string, string>>): void {
     const assignments = replicas.map((brokerIds, partitionIndex) => ({ partitionIndex, brokerIds }));
     const configs = Object.entries(values).map(([key, value]) => ({ name: key, value }));
     const topics = [{ name, numPartitions: -1, replicationFactor: -1, assignments, configs }];
