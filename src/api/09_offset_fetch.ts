@@ -86,10 +86,7 @@ function groupOf({ groupId, topics }: OffsetFetchRequest): GroupRequest {
  * Versions 2 and 3 get them too, because aiokafka ignores the group's error and would reset its position.
  */
 function single({ topics, errorCode }: GroupResponse, asked: GroupRequest, apiVersion: number): Response {
-  // A denial has the same form as in Apache Kafka. A client usually meets it earlier, when it looks for the coordinator.
-  const listsPartitions =
-    apiVersion < (errorCode === ErrorCode.GROUP_AUTHORIZATION_FAILED ? GROUP_ERROR_FROM : ONLY_GROUP_ERROR_FROM);
-  if (listsPartitions && errorCode !== undefined && errorCode !== ErrorCode.NONE) {
+  if (apiVersion < ONLY_GROUP_ERROR_FROM && errorCode !== undefined && errorCode !== ErrorCode.NONE) {
     // aiokafka gives up after COORDINATOR_NOT_AVAILABLE.
     const ofPartition = errorCode === ErrorCode.COORDINATOR_NOT_AVAILABLE ? ErrorCode.NOT_COORDINATOR : errorCode;
     const failed = (asked.topics ?? []).map(({ name, partitionIndexes }) => ({

@@ -24,6 +24,10 @@ const INTENDED = [
   '^DescribeUserScramCredentials .*: /results/0/user is text, not $',
   // Kafka repeats the partitions of the request, as if they were being reassigned to no replicas.
   String.raw`^ListPartitionReassignments .*: /topics(/0/\S+ is missing| is \[\]),`,
+  // Kafka lists no partitions, after which aiokafka resets its position.
+  `^OffsetFetch v[23], plain, no rights.*: /topics/0/partitions/0/errorCode is ${ErrorCode.GROUP_AUTHORIZATION_FAILED}, not missing$`,
+  '^OffsetFetch v[23], plain, no rights.*: /topics( is missing|/0/name is [a-z]+),',
+  '^OffsetFetch v[23], plain, no rights.*/0/(partitionIndex is 0|committed(Offset|LeaderEpoch) is -1|metadata is ), not missing$',
 ].map((pattern) => new RegExp(pattern));
 
 test('a client without rights gets the responses of Apache Kafka, field by field', () => {
