@@ -114,10 +114,11 @@ export class PartitionRequests {
    */
   reassign(request: AlterPartitionReassignmentsRequest, nowMs: number, answer: Answer<ReassignmentsResponse>): void {
     let responses: ReassignmentsResponse['responses'] = [];
+    const cleanCancellations = new Set<string>();
     this.#decideMoves(
       request.timeoutMs > 0 ? nowMs + request.timeoutMs : Infinity,
       (reassignments) => {
-        const planned = reassignments.plan(request);
+        const planned = reassignments.plan(request, cleanCancellations);
         ({ responses } = planned);
         return planned.records.length > 0 ? planned : { ...planned, records: CONFIRMATION };
       },

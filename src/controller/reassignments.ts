@@ -52,7 +52,14 @@ export class Reassignments {
     this.#changes = new PartitionChanges(cluster);
   }
 
-  plan({ topics, allowReplicationFactorChange }: AlterPartitionReassignmentsRequest): PlannedReassignments {
+  /**
+   * @param cleanCancellations collects the partitions whose cancellation loses nothing. A request that waits passes the same
+   * set to each plan, so that a broker which is fenced meanwhile does not turn one of them into an unclean election.
+   */
+  plan(
+    { topics, allowReplicationFactorChange }: AlterPartitionReassignmentsRequest,
+    cleanCancellations = new Set<string>(),
+  ): PlannedReassignments {
     const records: MetadataRecord[] = [];
     const planned = new Set<string>();
     const keepers = new Set<number>();
@@ -67,7 +74,10 @@ export class Reassignments {
       const key = `${name}:${partitionIndex}`;
       if (planned.has(key)) return rejection(ErrorCode.INVALID_REQUEST, `Partition ${key} is named more than once.`);
       planned.add(key);
-      const target = this.#targetOf(partition, asked.replicas, allowReplicationFactorChange);
+      const target =
+        asked.replicas === null
+          ? this.#cancelled(partition, cleanCancellations)
+          : this.#targetOf(partition, asked.replicas, allowReplicationFactorChange);
       if ('errorCode' in target) return target;
       const full = this.#space.take(without(target.replicas ?? [], partition.state.replicas));
       if (full !== null) return full;
@@ -123,14 +133,11 @@ export class Reassignments {
     });
   }
 
-  /** @param replicas the new replicas; null cancels the present reassignment */
   #targetOf(
-    partition: PartitionOfTopic,
-    replicas: readonly number[] | null,
+    { state }: PartitionOfTopic,
+    replicas: readonly number[],
     mayChangeFactor: boolean,
   ): PartitionTarget | DecisionRejection {
-    const { state } = partition;
-    if (replicas === null) return this.#cancelled(partition);
     const problem = replicasProblem(
       replicas,
       (id) => this.#cluster.broker(id) !== undefined,
@@ -153,7 +160,7 @@ export class Reassignments {
   }
 
   /** Returns to the replicas that the partition had before. */
-  #cancelled({ topic, partition, state }: PartitionOfTopic): PartitionTarget | DecisionRejection {
+  #cancelled({ topic, partition, state }: PartitionOfTopic, clean: Set<string>): PartitionTarget | DecisionRejection {
     if (!isReassigning(state)) {
       return rejection(ErrorCode.NO_REASSIGNMENT_IN_PROGRESS, errorMessage(ErrorCode.NO_REASSIGNMENT_IN_PROGRESS));
     }
@@ -162,14 +169,18 @@ export class Reassignments {
     const target = { replicas, addingReplicas: [], removingReplicas: [] };
     // Without a leader, those that stay in the ISR may have lost records that a new replica still has.
     const isSafe = isr.length > 0 && (state.leader !== NO_LEADER || isr.length === state.isr.length);
-    if (isSafe) return { ...target, isr };
+    const key = `${topic}:${partition}`;
+    if (isSafe) {
+      clean.add(key);
+      return { ...target, isr };
+    }
     const [first] = replicas;
-    if (first !== undefined && this.#cluster.topicConfig(topic).uncleanLeaderElectionEnable) {
+    if (first !== undefined && !clean.has(key) && this.#cluster.topicConfig(topic).uncleanLeaderElectionEnable) {
       return { ...target, isr: isr.length > 0 ? isr : [first] };
     }
     return rejection(
       ErrorCode.INVALID_REPLICA_ASSIGNMENT,
-      `Unable to revert partition assignment for ${topic}:${partition}. It would require an unclean leader election.`,
+      `Unable to revert partition assignment for ${key}. It would require an unclean leader election.`,
     );
   }
 }

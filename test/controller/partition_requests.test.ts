@@ -480,6 +480,17 @@ suite('reassignments', () => {
     equal(cluster.partition(0).leader, 3);
   });
 
+  test('I1: a cancellation does not become unclean while it waits for a heartbeat', () => {
+    const cluster = clusterOf(partition(0, 1), setting('t', 'unclean.leader.election.enable', 'true'));
+    reassign(cluster, 0, [2, 3]);
+    propose(cluster, 0, [1, 2]);
+    const responses = askToReassign(cluster, 0, null);
+    cluster.pass(12, () => cluster.beat(2));
+    equal(responses[0]?.responses[0]?.partitions[0]?.errorCode, ErrorCode.INVALID_REPLICA_ASSIGNMENT);
+    deepEqual([cluster.partition(0).leader, cluster.partition(0).replicas], [2, [2, 3, 1]]);
+    equal(reassign(cluster, 0, null).errorCode, ErrorCode.NONE, 'the topic allows one that is unclean from the start');
+  });
+
   test('invalid ones are refused with the error codes of Apache Kafka', () => {
     const cluster = clusterOf(partition(0, 1, 2));
     equal(reassign(cluster, 5, [1]).errorCode, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
