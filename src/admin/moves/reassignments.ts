@@ -87,12 +87,13 @@ export function alterReassignments<Item extends TopicPartition>(
  * these records if the topic allows unclean elections.
  */
 export async function cancelMoves(cluster: ClusterClient, moves: readonly OngoingMove[]): Promise<PartitionOutcomes> {
-  const { topics } = await cluster.metadata([...new Set(moves.map(({ topic }) => topic))]);
-  const inSync = new Map(topics.flatMap(partitionsOf).map((one) => [partitionName(one), one.isr]));
   // A dead broker counts as in sync until it is fenced.
   const silent = new Set((await replicaSizes(cluster, moves)).missing.map(({ nodeId }) => nodeId));
   // A broker that was cut off can reach the controller before it has the newest metadata.
   const ofLeaders = await inSyncAtReceivers(cluster, moves, silent);
+  // This comes last, because silent brokers delay the questions above by seconds.
+  const { topics } = await cluster.metadata([...new Set(moves.map(({ topic }) => topic))]);
+  const inSync = new Map(topics.flatMap(partitionsOf).map((one) => [partitionName(one), one.isr]));
   const safe: OngoingMove[] = [];
   const refused: PartitionOutcomes['partitions'] = [];
   for (const move of moves) {

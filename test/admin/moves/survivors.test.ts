@@ -49,3 +49,15 @@ test('a move is not cancelled by old metadata if a new replica leads and is alon
   const move = { topic: 't', partition: 0, replicas: [1, 2], adding: [1], removing: [2] };
   match(String((await cancelMoves(cluster, [move])).partitions[0]?.error), /cancelling would lose records/);
 });
+
+test('a cancellation goes by the ISR after its wait for a silent broker', async () => {
+  const isr = [1, 2];
+  const cluster = clusterWithSilentBroker(isr, true);
+  const ask = cluster.ask.bind(cluster);
+  cluster.ask = (nodeId, ...rest) => {
+    if (nodeId === 2) isr.splice(0, isr.length, 2);
+    return ask(nodeId, ...rest);
+  };
+  const move = { topic: 't', partition: 0, replicas: [2, 1], adding: [2], removing: [1] };
+  match(String((await cancelMoves(cluster, [move])).partitions[0]?.error), /cancelling would lose records/);
+});
