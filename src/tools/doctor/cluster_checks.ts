@@ -35,6 +35,9 @@ export async function* examine(options: ClusterOptions, { topic, group }: Intere
   const brokers = await attempt('broker', () => checkBrokers(cluster));
   yield* brokers;
   if (brokers.some(hasFailed)) return;
+  const views = await attempt('metadata', () => cluster.retrying(() => checkViews(cluster)));
+  yield* views;
+  if (views.some(hasFailed)) return;
   yield* await attempt('leaders', () => cluster.retrying(() => checkLeaders(cluster, topic?.map(checkedName) ?? null)));
   yield* await attempt(
     'coordinator',
@@ -85,6 +88,21 @@ async function checkBroker(cluster: ClusterClient, broker: Broker, metadata: Met
   return doubted('broker', `${advertises}; telling which broker answers there needs DescribeConfigs on the cluster`);
 }
 
+/** Rejects if a broker answers although another has stopped listing it. Cut off from the controllers, it passes all other steps. */
+export async function checkViews(cluster: ClusterClient): Promise<Check[]> {
+  const nodeIds = (await cluster.metadata([])).brokers.map(({ nodeId }) => nodeId);
+  const { answers } = await cluster.gather(nodeIds, async (nodeId) => ({
+    nodeId,
+    listed: (await cluster.metadataAt(nodeId, [])).brokers.map((one) => one.nodeId),
+  }));
+  for (const { nodeId, listed } of answers) {
+    const dropped = answers.find((other) => !listed.includes(other.nodeId));
+    if (dropped === undefined) continue;
+    throw new AdminError('unavailable', `broker ${dropped.nodeId} answers, but broker ${nodeId} says that it is down`);
+  }
+  return [];
+}
+
 /** Asks each leader for the ends of its partitions, which no other broker would tell. */
 async function checkLeaders(cluster: ClusterClient, names: readonly string[] | null): Promise<Check[]> {
   const metadata = await cluster.metadata(names);
@@ -125,6 +143,7 @@ async function attempt(
 }
 
 const ADVICE = {
+  metadata: 'One of them gives clients old metadata. Check that both reach the controllers; their logs say if not.',
   broker: 'A broker has stopped answering. Read its log, or raise request.timeout.ms.',
   leaders:
     "Start the brokers that are down; 'millrace cluster health' names them. If all run, check advertised.listeners.",
