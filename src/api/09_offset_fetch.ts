@@ -45,7 +45,9 @@ export const offsetFetchHandler: ApiHandler = {
       apiVersion: VERSION_BY_NAME,
       deniedAnswerOf(index): GroupResponse | null {
         const { groupId } = groups[index]!;
-        const errorCode = denial(request, host, Operation.Describe, Resource.Group, groupId);
+        const errorCode =
+          denial(request, host, Operation.Describe, Resource.Group, groupId) ||
+          (hasIds && mayHaveMissedTopic(groups[index]!, host) ? ErrorCode.NOT_COORDINATOR : ErrorCode.NONE);
         return errorCode === ErrorCode.NONE ? null : { groupId, topics: [], errorCode };
       },
       bodyOf: (index) => ({
@@ -117,6 +119,14 @@ function withoutDenied(response: GroupResponse, asked: GroupRequest, request: Re
     ];
   });
   return { ...response, topics };
+}
+
+/**
+ * Whether a topic may have been created since this node was cut off, so that a successor has its offsets. Java's consumer
+ * resets its position if it gets UNKNOWN_TOPIC_ID for `default.api.timeout.ms`.
+ */
+function mayHaveMissedTopic({ topics }: GroupRequest, host: ApiHost): boolean {
+  return !host.isMetadataFresh() && (topics ?? []).some(({ topicId }) => host.image.topicById(topicId) === undefined);
 }
 
 /** Topics that do not exist are left out, as nobody has offsets for them. */

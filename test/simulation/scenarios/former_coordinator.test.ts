@@ -1,6 +1,7 @@
 /** I7, I8, I17: a coordinator is cut off and replaced, but does not know it. Clients can still reach it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { uuidOfWords } from '../../../src/base/uuid.ts';
 import { ErrorCode } from '../../../src/protocol/errors.ts';
 import { offsetFetchRequest, offsetFetchResponse } from '../../../src/protocol/schema/09_offset_fetch.ts';
 import * as wire from '../../processes/transaction_exchanges.ts';
@@ -107,4 +108,16 @@ test('a consumer that reads only the errors of partitions learns that it has ask
     assert.equal(topics[0]?.partitions[0]?.errorCode, ErrorCode.NOT_COORDINATOR);
     assert.equal(errorCode, version === 1 ? ErrorCode.NONE : ErrorCode.NOT_COORDINATOR);
   }
+});
+
+test('a former group coordinator does not say that a topic is unknown, because it may be new and have offsets', () => {
+  using scenario = new TransactionScenario({ replicas: [[3, 4]] });
+  const call = { request: offsetFetchRequest, response: offsetFetchResponse, version: 10 };
+  const groups = [{ groupId: GROUP, topics: [{ topicId: uuidOfWords(1, 2, 3, 4), partitionIndexes: [0] }] }];
+  const fetched = () => askNode(scenario, scenario.node(FORMER), call, { groups }).groups[0]!;
+  assert.deepEqual(scenario.offsets(), {});
+  assert.equal(fetched().topics[0]?.partitions[0]?.errorCode, ErrorCode.UNKNOWN_TOPIC_ID);
+  cutOffCoordinator(scenario);
+  scenario.world.runFor(NOTICE_MS);
+  assert.equal(fetched().errorCode, ErrorCode.NOT_COORDINATOR);
 });
