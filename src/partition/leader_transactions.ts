@@ -60,10 +60,24 @@ export class LeaderTransactions {
     const epoch = producerEpochOf(view, batch);
     const isVerified = this.#confirms(producerId, guard, guardNumber, epoch) || !verifies;
     const verdict = this.#producers.check(view, batch, isVerified);
+    if (verdict === ErrorCode.DUPLICATE_SEQUENCE_NUMBER && this.#hasOriginalEnded(producerId)) {
+      return ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER;
+    }
     if (verdict !== ErrorCode.NONE || guard?.epoch !== epoch) return verdict;
     // The log lets an unknown producer begin anywhere. But a batch must not overtake one whose verification has failed.
     const overtakes = this.#producers.beginsInTheMiddle(view, batch, guard.firstSequence);
     return overtakes ? ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER : ErrorCode.NONE;
+  }
+
+  /**
+   * Returns whether a written marker has ended the transaction of the batch that a duplicate seems to repeat. No client
+   * waits for such a retry. But kafkajs gives the sequence numbers of a failed send to the records of its next transaction,
+   * which would commit without them. They cannot be appended either, because a late retry looks the same.
+   */
+  #hasOriginalEnded(producerId: ProducerId): boolean {
+    const { state, original } = this.#producers;
+    const entry = state.get(producerId)!;
+    return original.lastOffset < (entry.isInTransaction ? entry.transactionFirstOffset : state.endOffset);
   }
 
   /** Returns the verdict on a transactional batch that has no sequence numbers. */

@@ -114,6 +114,19 @@ for (const commitsAtOnce of [true, false]) {
     assert.equal(scene.answers.filter(({ errorCode }) => errorCode === NONE).length, 4);
   });
 
+  test(`a batch of an ended transaction has no duplicates, but one that is ${state} in the next has (I7)`, () => {
+    const scene = new Scene();
+    scene.send(0, 0, scene.begin(0, 0));
+    scene.mark(0, 1);
+    scene.commitsAtOnce = commitsAtOnce;
+    const guard = scene.begin(0, 0);
+    assert.equal(scene.send(0, 0, guard), OUT_OF_ORDER_SEQUENCE_NUMBER);
+    assert.equal(scene.send(0, 1, guard), accepted);
+    assert.equal(scene.send(0, 1, guard), accepted);
+    assert.equal(scene.send(0, 0, guard), OUT_OF_ORDER_SEQUENCE_NUMBER);
+    assert.equal(scene.log.stagedEndOffset, 3);
+  });
+
   test(`a marker that is ${state} fences older coordinators and older epochs`, () => {
     const scene = new Scene();
     scene.commitsAtOnce = commitsAtOnce;
@@ -218,7 +231,7 @@ test('a late duplicate from the previous transaction does not block the next one
   const scene = new Scene();
   scene.send(0, 0, scene.begin(0, 0));
   scene.mark(0, 1);
-  assert.equal(scene.send(0, 0, scene.begin(0, 0)), NONE);
+  assert.equal(scene.send(0, 0, scene.begin(0, 0)), OUT_OF_ORDER_SEQUENCE_NUMBER);
   assert.equal(scene.send(0, 1, scene.begin(0, 1)), NONE);
   assert.equal(scene.log.logEndOffset, 3);
 });
