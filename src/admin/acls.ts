@@ -68,6 +68,20 @@ export async function deleteAcls(cluster: ClusterClient, acls: readonly Acl[]): 
   return { acls: deleted };
 }
 
+/**
+ * Returns the other ACLs, once a broker has heard of this deletion. It then also knows all ACLs that were created before,
+ * even if it was cut off from the controllers at that time.
+ */
+export function aclsAfterDeletion(cluster: ClusterClient, deleted: readonly Acl[]): Promise<Acl[]> {
+  const keys = new Set(deleted.map(aclKey));
+  return cluster.retrying(async () => {
+    const { items } = await listAcls(cluster);
+    const others = items.filter((acl) => !keys.has(aclKey(acl)));
+    if (items.length - others.length < keys.size) return others;
+    throw new AdminError('unavailable', 'the broker still lists what was deleted');
+  });
+}
+
 /** Returns a text with all parts of an ACL, by which ACLs are sorted and told apart. */
 export function aclKey({ principal, resourceType, resourceName, pattern, permission, operation, host }: Acl): string {
   const parts = [principal, resourceType, resourceName, pattern, permission, operation, host];

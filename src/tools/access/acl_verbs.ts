@@ -1,12 +1,14 @@
 import type { Command } from 'commander';
 import { aclWarnings } from '../../admin/access_warnings.ts';
 import { foreignHostWarnings } from '../../admin/acl_hosts.ts';
-import { createAcls, deleteAcls, listAcls } from '../../admin/acls.ts';
-import { AdminError } from '../../admin/admin_error.ts';
+import { aclsAfterDeletion, createAcls, deleteAcls, listAcls } from '../../admin/acls.ts';
+import { AdminError, orFailure } from '../../admin/admin_error.ts';
+import type { ClusterClient } from '../../admin/cluster_client.ts';
 import type { Acl } from '../../admin/shapes/acls.ts';
 import { countText } from '../../base/figures.ts';
 import { addClientOptions, type ParsedClientOptions } from '../common/client_arguments.ts';
-import { addYesOption, withCluster } from '../common/cluster_command.ts';
+import { addYesOption, withCluster, type Report, type Session } from '../common/cluster_command.ts';
+import { FAILED } from '../common/command_result.ts';
 import type { CommandContext } from '../common/entry.ts';
 import { listing, type Column } from '../common/listing.ts';
 import { aclsOf, addAclChoice, addRoles, bearingOn, namedBy, type AclChoice } from './acl_choice.ts';
@@ -48,21 +50,38 @@ export function addAclVerbs(noun: Command, context: CommandContext): void {
     .addHelpText('after', DELETE_HELP);
   addRoles(addAclChoice(remove)).option('--dry-run', 'only show the ACLs that match');
   addClientOptions(addYesOption(remove)).action((options: Options) =>
-    withCluster(options, context, async (cluster, session) => {
-      const matches = namedBy((await listAcls(cluster)).items, options);
-      if (matches.length === 0) {
-        throw new AdminError('not-found', 'no ACL matches; prefixes need --prefixed, and denials need --deny');
-      }
-      const text = listing(matches, COLUMNS, '');
-      if (options.dryRun) return { text, facts: { acls: matches }, note: 'Nothing was changed.\n' };
-      await session.confirm(`Delete ${countText(matches.length, 'ACL')}?`, text);
-      const { acls } = await deleteAcls(cluster, matches);
-      return {
-        text: `${options.yes ? listing(acls, COLUMNS, '') : ''}Deleted ${countText(acls.length, 'ACL')}.\n`,
-        facts: { acls },
-      };
-    }),
+    withCluster(options, context, (cluster, session) => deleteMatches(cluster, options, session)),
   );
+}
+
+/** Executes `millrace acl delete`. It looks twice, because the first list may come from a broker with old metadata. */
+export async function deleteMatches(
+  cluster: ClusterClient,
+  options: Omit<Options, keyof ParsedClientOptions>,
+  session: Pick<Session, 'confirm'>,
+): Promise<Report> {
+  const matches = namedBy((await listAcls(cluster)).items, options);
+  if (matches.length === 0) {
+    throw new AdminError('not-found', 'no ACL matches; prefixes need --prefixed, and denials need --deny');
+  }
+  const text = listing(matches, COLUMNS, '');
+  if (options.dryRun) return { text, facts: { acls: matches }, note: 'Nothing was changed.\n' };
+  await session.confirm(`Delete ${countText(matches.length, 'ACL')}?`, text);
+  const { acls } = await deleteAcls(cluster, matches);
+  const report = {
+    text: `${options.yes ? listing(acls, COLUMNS, '') : ''}Deleted ${countText(acls.length, 'ACL')}.\n`,
+    facts: { acls },
+  };
+  const others = await orFailure(aclsAfterDeletion(cluster, acls));
+  if (others instanceof AdminError) {
+    // Users may delete their own right to list ACLs.
+    const exitCode = others.kind === 'denied' ? 0 : FAILED;
+    return { ...report, warnings: [`cannot check whether more ACLs match: ${others.message}`], exitCode };
+  }
+  const missed = namedBy(others, options).length;
+  if (missed === 0) return report;
+  const warning = `missed ${countText(missed, 'ACL')} that the broker did not know at first; run the command again`;
+  return { ...report, warnings: [warning], exitCode: FAILED };
 }
 
 const COLUMNS: readonly Column<Acl>[] = [

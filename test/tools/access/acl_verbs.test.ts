@@ -1,0 +1,40 @@
+import { deepEqual, match } from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ClusterClient } from '../../../src/admin/cluster_client.ts';
+import { ApiKey } from '../../../src/protocol/api_keys.ts';
+import { ErrorCode } from '../../../src/protocol/errors.ts';
+import { deleteMatches } from '../../../src/tools/access/acl_verbs.ts';
+
+const ENTRY = { principal: 'User:alice', host: '*', operation: 3, permissionType: 3 };
+const topic = (resourceName: string) => ({ resourceType: 2, resourceName, patternType: 3, acls: [ENTRY] });
+
+/** Deletes Alice's ACLs at a broker that lists one for the topic `old`, and then these topics in turn. Null is a denial. */
+async function outcomeWith(...later: (string[] | null)[]): Promise<string> {
+  const lists = [['old'], ...later];
+  const cluster = {
+    retrying: (work: () => Promise<unknown>) => work().catch(work),
+    askAny({ request }: { request: { apiKey: number } }) {
+      if (request.apiKey === ApiKey.DeleteAcls) {
+        return { filterResults: [{ errorCode: 0, matchingAcls: [{ errorCode: 0, ...topic('old'), ...ENTRY }] }] };
+      }
+      const resources = lists.shift()?.map(topic);
+      return { errorCode: resources ? 0 : ErrorCode.CLUSTER_AUTHORIZATION_FAILED, resources };
+    },
+  } as unknown as ClusterClient;
+  const report = await deleteMatches(cluster, { principal: [ENTRY.principal] }, { confirm: () => Promise.resolve() });
+  deepEqual(report.text, 'Deleted 1 ACL.\n');
+  return [report.exitCode ?? 0, ...(report.warnings ?? [])].join(' ');
+}
+
+test('a deletion fails if its broker did not know all ACLs that match', async () => {
+  deepEqual(await outcomeWith(['old'], []), '0');
+  match(await outcomeWith(['old'], ['new']), /^2 missed 1 ACL /);
+});
+
+test('a deletion fails if its broker does not catch up', async () => {
+  match(await outcomeWith(['old'], ['old']), /^2 cannot check .* still lists/);
+});
+
+test('users who delete their own right to list ACLs get only a warning', async () => {
+  match(await outcomeWith(null), /^0 cannot check /);
+});
