@@ -9,6 +9,7 @@ import {
 } from '../../protocol/schema/46_list_partition_reassignments.ts';
 import { accepted, AdminError, orFailure } from '../admin_error.ts';
 import type { ClusterClient } from '../cluster_client.ts';
+import { topicConfigs } from '../configs.ts';
 import { replicaSizes } from '../log_dirs.ts';
 import { changeInBatches, outcomeOf } from '../partition_changes.ts';
 import {
@@ -92,16 +93,19 @@ export async function cancelMoves(cluster: ClusterClient, moves: readonly Ongoin
   // A broker that was cut off can reach the controller before it has the newest metadata.
   const ofLeaders = await inSyncAtReceivers(cluster, moves, silent);
   // This comes last, because silent brokers delay the questions above by seconds.
-  const { topics } = await cluster.metadata([...new Set(moves.map(({ topic }) => topic))]);
+  const { brokers, topics } = await cluster.metadata([...new Set(moves.map(({ topic }) => topic))]);
   const inSync = new Map(topics.flatMap(partitionsOf).map((one) => [partitionName(one), one.isr]));
+  const doubts = await doubtsOf(cluster, moves, silent.intersection(new Set(brokers.map(({ nodeId }) => nodeId))));
   const safe: OngoingMove[] = [];
   const refused: PartitionOutcomes['partitions'] = [];
   for (const move of moves) {
     const name = partitionName(move);
     const isr = inSync.get(name);
     const danger =
-      dangerOfCancelling(move, isr, silent) ?? dangerOfCancelling(move, ofLeaders.get(name) ?? isr, silent);
-    if (danger === null) safe.push(move);
+      dangerOfCancelling(move, isr, silent) ??
+      dangerOfCancelling(move, ofLeaders.get(name) ?? isr, silent) ??
+      doubts.get(move);
+    if (danger === undefined) safe.push(move);
     else refused.push({ topic: move.topic, partition: move.partition, error: `${name}: ${danger}` });
   }
   const { partitions } = await alterReassignments(cluster, safe, () => null);
@@ -124,6 +128,28 @@ async function inSyncAtReceivers(
     return topics.flatMap(partitionsOf).filter(({ leader }) => leader === nodeId);
   });
   return new Map(answers.flat().map((one) => [partitionName(one), one.isr]));
+}
+
+/**
+ * Returns the reasons against cancelling moves whose new replica may lead unnoticed. The controller itself refuses a harmful
+ * cancellation only if the topic forbids unclean elections.
+ *
+ * @param unreached the brokers that are not fenced, but do not answer
+ */
+async function doubtsOf(
+  cluster: ClusterClient,
+  moves: readonly OngoingMove[],
+  unreached: ReadonlySet<number>,
+): Promise<Map<OngoingMove, string>> {
+  const doubtful = moves.filter(({ adding }) => adding.some((id) => unreached.has(id)));
+  if (doubtful.length === 0) return new Map();
+  const configs = await topicConfigs(
+    cluster,
+    doubtful.map(({ topic }) => topic),
+    [UNCLEAN],
+  );
+  const why = `a new replica does not answer, and may have newer records; try again later, or set ${UNCLEAN}=false`;
+  return new Map(doubtful.filter(({ topic }) => configs.get(topic)?.[0]?.value !== 'false').map((move) => [move, why]));
 }
 
 /** @param isr undefined if the user may not describe the topic, whose moves the controller lists nevertheless */
@@ -164,6 +190,7 @@ export async function withoutMoves(cluster: ClusterClient, incomplete: Partition
   );
 }
 
+const UNCLEAN = 'unclean.leader.election.enable';
 const LIST = { request: listPartitionReassignmentsRequest, response: listPartitionReassignmentsResponse };
 const ALTER = { request: alterPartitionReassignmentsRequest, response: alterPartitionReassignmentsResponse };
 /** Before Millrace removes a replica, it waits for a heartbeat of the brokers that stay. */

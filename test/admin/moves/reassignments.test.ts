@@ -33,7 +33,7 @@ test('a move is not cancelled while only its new replicas are in sync, or none',
   }));
   const cluster = {
     options: {},
-    metadata: () => ({ topics: [{ name: 't', partitions }] }),
+    metadata: () => ({ brokers: [], topics: [{ name: 't', partitions }] }),
     gather: () => ({ answers: [], missing: [] }),
     askAny(_: unknown, { topics }: { topics?: { partitions: unknown[] }[] | null }) {
       if (topics === null) return { errorCode: 0, topics: [{ name: 't', partitions: ongoing }] };

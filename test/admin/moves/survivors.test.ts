@@ -6,7 +6,7 @@ import { planMoves, startMoves } from '../../../src/admin/moves/plans.ts';
 import { cancelMoves } from '../../../src/admin/moves/reassignments.ts';
 
 /** Brokers 1 and 2 have `t-0`. Broker 2 is silent, but not fenced yet. */
-function clusterWithSilentBroker(isrNodes = [1, 2], isMoving = false): ClusterClient {
+function clusterWithSilentBroker(isrNodes = [1, 2], isMoving = false, unclean = 'false'): ClusterClient {
   const brokers = [1, 2].map((brokerId) => ({ brokerId, isFenced: false }));
   const move = { partitionIndex: 0, replicas: [1, 2], addingReplicas: [1], removingReplicas: [2] };
   const topics = isMoving ? [{ name: 't', partitions: [move] }] : [];
@@ -15,9 +15,11 @@ function clusterWithSilentBroker(isrNodes = [1, 2], isMoving = false): ClusterCl
   const parts = {
     options: {},
     learn() {},
-    metadata: () => Promise.resolve({ topics: [{ name: 't', errorCode: 0, partitions }] }),
+    metadata: () =>
+      Promise.resolve({ brokers: [{ nodeId: 1 }, { nodeId: 2 }], topics: [{ name: 't', errorCode: 0, partitions }] }),
     metadataAt: () => Promise.resolve({ topics: [] }),
-    askAny: () => Promise.resolve(response),
+    askAny: () =>
+      Promise.resolve({ ...response, results: [{ errorCode: 0, resourceName: 't', configs: [{ value: unclean }] }] }),
     ask: (nodeId: number) =>
       nodeId === 1 ? Promise.resolve(response) : Promise.reject(new AdminError('unavailable', 'broker 2 is silent')),
   };
@@ -60,4 +62,12 @@ test('a cancellation goes by the ISR after its wait for a silent broker', async 
   };
   const move = { topic: 't', partition: 0, replicas: [2, 1], adding: [2], removing: [1] };
   match(String((await cancelMoves(cluster, [move])).partitions[0]?.error), /cancelling would lose records/);
+});
+
+test('a move to a silent broker is cancelled only if its topic forbids unclean elections', async () => {
+  const move = { topic: 't', partition: 0, replicas: [2, 1], adding: [2], removing: [1] };
+  const refusalsWith = async (unclean: string) =>
+    (await cancelMoves(clusterWithSilentBroker([1, 2], true, unclean), [move])).partitions;
+  match(String((await refusalsWith('true'))[0]?.error), /may have newer records/);
+  deepEqual(await refusalsWith('false'), []);
 });
