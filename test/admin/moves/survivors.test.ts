@@ -71,3 +71,15 @@ test('a move to a silent broker is cancelled only if its topic forbids unclean e
   match(String((await refusalsWith('true'))[0]?.error), /may have newer records/);
   deepEqual(await refusalsWith('false'), []);
 });
+
+test('a drain warns if no second broker confirms its view', async () => {
+  const cluster = clusterWithSilentBroker();
+  Object.assign(cluster, {
+    retrying: (work: () => Promise<unknown>) => work(),
+    metadata: () => Promise.resolve({ topics: [] }),
+  });
+  const warnings = async () => (await planMoves(cluster, { kind: 'drain', nodeIds: [1] })).warnings;
+  deepEqual(await warnings(), []);
+  Reflect.deleteProperty(cluster, 'metadataAt');
+  match(String(await warnings()), /may miss new partitions/);
+});
