@@ -8,6 +8,7 @@ import { hasOutlivedToken } from '../security/sasl/server_login.ts';
 import { replicaState, RowSnapshot } from '../shared-memory/partition_table.ts';
 import { mayOnCluster } from './denials.ts';
 import { hideIfDenied, hideNewlyDenied } from './fetch/fetch_permissions.ts';
+import { compareEpochs, endsInPreviousEpoch, errorBeyondEnd } from './fetch/fetch_position.ts';
 import { FetchResponse } from './fetch/fetch_response.ts';
 import { COMPARING_TOOL, TOPIC_IDS_FROM, type FetchPlan, type TopicPlan } from './fetch/fetch_plan.ts';
 import { FetchReading } from './fetch/fetch_reading.ts';
@@ -16,8 +17,6 @@ import { SESSIONS_BYTES_MAX } from './fetch/fetch_sessions.ts';
 import { FollowerFetches } from './fetch/follower_fetches.ts';
 import { isTooLargeToPlan, PlanPool } from './fetch/plan_pool.ts';
 import type { ApiHandler, ApiHost } from './host.ts';
-import { mayHaveSuccessor, referToSuccessor } from './leader_check.ts';
-import type { PartitionOutcome } from './partition_outcome.ts';
 import { askOwner } from './partition_question.ts';
 import { quorumHandler } from './quorum_request.ts';
 import type { Request } from './request.ts';
@@ -397,8 +396,12 @@ export class FetchHandler implements ApiHandler {
       if (rejection !== ErrorCode.NONE) return rejection;
     }
     if (plan.lastFetchedEpoch[at]! >= 0) {
-      const error = this.#compareEpochs(plan, at, host);
-      if (error !== ErrorCode.NONE || plan.diverging.has(at)) return error;
+      const error = compareEpochs(plan, at, row, host);
+      if (error !== ErrorCode.NONE) return error;
+      if (plan.diverging.has(at)) {
+        this.#noteOffsets(plan, at);
+        return ErrorCode.NONE;
+      }
     }
     const offset = plan.fetchOffset[at]!;
     if (offset < row.logStartOffset) return ErrorCode.OFFSET_OUT_OF_RANGE;
@@ -409,26 +412,6 @@ export class FetchHandler implements ApiHandler {
     if (offset >= end) return ErrorCode.NONE;
     if (plan.replicaId >= 0 && this.#followerFetches.isThrottled(plan, at, host)) return ErrorCode.NONE;
     plan.available[at] = plan.minBytes <= 1 ? BYTES_UNKNOWN : this.#bytesUpTo(request, plan, at, end, host);
-    return ErrorCode.NONE;
-  }
-
-  /** Checks whether the client's log is a prefix of this one. If not, notes the offset at which they diverge. */
-  #compareEpochs(plan: FetchPlan, at: number, host: ApiHost): ErrorCode {
-    const row = this.#row;
-    const epoch = plan.lastFetchedEpoch[at]!;
-    const offset = plan.fetchOffset[at]!;
-    // The epoch has not begun here, so its end is unknown.
-    if (epoch > row.leaderEpoch) return errorBeyondEnd(plan, at, row, host);
-    if (endsInPreviousEpoch(row, epoch, offset)) return ErrorCode.NONE;
-    const isCurrent = epoch === row.leaderEpoch;
-    const end = isCurrent ? endOfLog(row) : plan.epochEnds.get(at);
-    // A newer leader epoch began after the epoch ends were asked for, or there was no memory to wait for them.
-    if (end === undefined) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
-    if (end.errorCode !== ErrorCode.NONE) return end.errorCode as ErrorCode;
-    if (end.offset < 0 || end.epoch < 0 || offset < row.logStartOffset) return ErrorCode.OFFSET_OUT_OF_RANGE;
-    if (end.epoch >= epoch && end.offset >= offset) return ErrorCode.NONE;
-    plan.diverging.set(at, end);
-    this.#noteOffsets(plan, at);
     return ErrorCode.NONE;
   }
 
@@ -558,13 +541,6 @@ export class FetchHandler implements ApiHandler {
   }
 }
 
-/** Returns the error for a position that the log has not reached. */
-function errorBeyondEnd(plan: FetchPlan, at: number, row: RowSnapshot, host: ApiHost): ErrorCode {
-  const isConsumer = plan.replicaId < 0 && plan.replicaId !== COMPARING_TOOL;
-  if (!isConsumer || !mayHaveSuccessor(row, host)) return ErrorCode.OFFSET_OUT_OF_RANGE;
-  return referToSuccessor(plan.topics[plan.topicOf[at]!]!.topic?.name ?? '', plan.partitionIndex[at]!, host);
-}
-
 /** Busy owners can take seconds to answer. Meanwhile topics, the client's rights, its login and its session may end. */
 function checkAgain(plan: FetchPlan, request: Request, host: ApiHost): void {
   for (let at = 0; at < plan.partitionCount; at++) if (isDeleted(plan, at, host)) plan.slot[at] = -1;
@@ -580,18 +556,6 @@ function checkAgain(plan: FetchPlan, request: Request, host: ApiHost): void {
 function isDeleted(plan: FetchPlan, at: number, { image }: ApiHost): boolean {
   const { topic } = plan.topics[plan.topicOf[at]!]!;
   return topic === null || image.topicById(topic.id) !== topic;
-}
-
-/**
- * Whether a log that ends at `offset` with a record of `epoch` matches this one, because the leader's epoch began there
- * or later. After an election this holds for all idle partitions, so their owners need not be asked.
- */
-function endsInPreviousEpoch(row: RowSnapshot, epoch: number, offset: number): boolean {
-  return epoch === row.previousLeaderEpoch && offset <= row.leaderEpochStartOffset;
-}
-
-function endOfLog({ leaderEpoch, logEndOffset }: RowSnapshot): PartitionOutcome {
-  return { errorCode: ErrorCode.NONE, epoch: leaderEpoch, offset: logEndOffset, body: null };
 }
 
 /** Session epochs with a special meaning. Any other epoch continues a session. */
