@@ -41,7 +41,10 @@ export async function rangesOf(
   until: readonly Position[],
   options: ReaderOptions,
 ): Promise<ReadRange[]> {
-  const ends = await offsetsAt(cluster, partitions, 'latest');
+  // A broker without controllers may refuse to state the end of a changelog, which a reader from the start does not need.
+  const starts = until.includes('end') ? null : await offsetsAt(cluster, partitions, 'earliest');
+  const needsEnds = starts === null || offsets.some((offset, at) => offset > starts[at]!);
+  const ends = needsEnds ? await offsetsAt(cluster, partitions, 'latest') : partitions.map(() => Infinity);
   const limits = await Promise.all(until.map((position) => offsetsOf(cluster, partitions, position, options)));
   const stableEnds = limits[until.indexOf('end')];
   if (stableEnds !== undefined) {
