@@ -40,9 +40,9 @@ export async function checkNothingHidden(
 /**
  * Rejects unless the running brokers agree on the replicas of these brokers. One that gets no new metadata goes on
  * answering until it is fenced, and a plan from its answers would miss replicas or undo moves.
- * Returns the number of brokers that have answered.
+ * Returns the brokers that have answered.
  */
-export async function checkViewsAgree(cluster: ClusterClient, nodeIds: readonly number[]): Promise<number> {
+export async function checkViewsAgree(cluster: ClusterClient, nodeIds: readonly number[]): Promise<number[]> {
   const { answers } = await gatherFromBrokers(cluster, async (nodeId) => {
     const { topics } = await cluster.metadataAt(nodeId, null);
     const held = topics.flatMap(({ name, partitions }) =>
@@ -53,7 +53,7 @@ export async function checkViewsAgree(cluster: ClusterClient, nodeIds: readonly 
     return { nodeId, view: held.toSorted().join(';') };
   });
   const other = answers.find(({ view }) => view !== answers[0]!.view);
-  if (other === undefined) return answers.length;
+  if (other === undefined) return answers.map(({ nodeId }) => nodeId);
   throw new AdminError(
     'unavailable',
     `brokers ${answers[0]!.nodeId} and ${other.nodeId} disagree on the replicas to move, so one has old metadata; ` +

@@ -14,11 +14,11 @@ type Move = PartitionState & { readonly to: number[] };
 
 /** Works out the moves that reach a goal, and changes nothing. Rejects if one of them is impossible or unsafe. */
 export async function planMoves(cluster: ClusterClient, goal: MoveGoal): Promise<MovePlan> {
-  let isUncompared = false;
+  let agreeing: readonly number[] = [];
   if (goal.kind === 'drain') {
     // The controller must answer first, because a node that is still cut off reaches no broker that could disagree.
     await ongoingMoves(cluster);
-    isUncompared = (await cluster.retrying(() => checkViewsAgree(cluster, goal.nodeIds))) < 2;
+    agreeing = await cluster.retrying(() => checkViewsAgree(cluster, goal.nodeIds));
   }
   const brokers = await registeredBrokers(cluster);
   const partitions = (await existingTopics(cluster, topicsOf(goal))).flatMap(partitionsOf);
@@ -38,9 +38,11 @@ export async function planMoves(cluster: ClusterClient, goal: MoveGoal): Promise
   const moves = checkedMoves(await assignmentsOf(cluster, goal, placement, led), partitions, brokers);
 
   const warnings = fencedNodes(brokers).map(({ why }) => `${why}, and gets no replicas`);
-  if (isUncompared && brokers.filter(({ isFenced }) => !isFenced).length > 1) {
+  // Brokers that were cut off together agree on their old metadata, so each running one must confirm it.
+  const unheard = brokers.find(({ nodeId, isFenced }) => !isFenced && !agreeing.includes(nodeId));
+  if (goal.kind === 'drain' && unheard !== undefined) {
     warnings.push(
-      'no second broker answers, so the plan may miss new partitions; drain again before you remove a disk',
+      `broker ${unheard.nodeId} could not be asked, so the plan may miss new partitions; run 'millrace broker drain' again before you remove a disk`,
     );
   }
   for (const nodeId of cordoned) warnings.push(`broker ${nodeId} is cordoned, and gets no replicas`);

@@ -83,3 +83,17 @@ test('a drain warns if no second broker confirms its view', async () => {
   Reflect.deleteProperty(cluster, 'metadataAt');
   match(String(await warnings()), /may miss new partitions/);
 });
+
+test('a drain warns if two brokers agree, but a third is silent', async () => {
+  const cluster = clusterWithSilentBroker();
+  const brokers = [1, 2, 3].map((brokerId) => ({ brokerId, isFenced: false }));
+  Object.assign(cluster, {
+    retrying: (work: () => Promise<unknown>) => work(),
+    askAny: () => Promise.resolve({ errorCode: 0, brokers, topics: [], nodes: [], otherNodes: [] }),
+    metadata: () => Promise.resolve({ topics: [] }),
+    metadataAt: (nodeId: number) =>
+      nodeId < 3 ? Promise.resolve({ topics: [] }) : Promise.reject(new AdminError('unavailable', 'it is silent')),
+  });
+  const { warnings } = await planMoves(cluster, { kind: 'drain', nodeIds: [1] });
+  match(String(warnings), /broker 3 could not be asked, so the plan may miss new partitions/);
+});
