@@ -67,6 +67,25 @@ test('offsets of members that are not consumers never expire, because their topi
   deepEqual(groups.fetched(), offsets);
 });
 
+test('a static member that restarts with another topic keeps the offsets of its old and its new one', () => {
+  for (const topics of [
+    ['payments', TOPIC],
+    [TOPIC, 'payments'],
+  ]) {
+    const groups = new GroupMachine({ ...config, sessionTimeoutMsMax: 2 * DAY_MS });
+    groups.commit({ 0: 5 });
+    const worker = { groupInstanceId: 'worker', sessionTimeoutMs: 2 * DAY_MS };
+    let memberId = '';
+    for (const topic of topics) {
+      memberId = groups.join({ ...worker, protocols: [{ name: 'range', metadata: subscription(topic) }] }).answer!
+        .memberId;
+      equal(groups.sync({ memberId }).answer!.errorCode, 0);
+    }
+    passDays(groups, 8, () => equal(groups.heartbeat(memberId), 0));
+    deepEqual(groups.fetched(), offsets);
+  }
+});
+
 test('an offset that is reset after the last member has left does not expire with the others', () => {
   const groups = new GroupMachine(config);
   const memberId = groups.oneMember();
