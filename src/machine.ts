@@ -13,6 +13,8 @@ export interface ShardProgramBoot {
   readonly shard: ShardBoot;
   /** Limits the disk calls of all threads together. */
   readonly poolBudget: PoolBudgetMemory;
+  /** Limits the calls of all shards that may wait for the KDC of Kerberos. */
+  readonly kdcBudget: PoolBudgetMemory;
 }
 
 /** The data that a background thread gets at its start. */

@@ -17,7 +17,7 @@ import { holdDirectories } from './platform/held_directories.ts';
 import { createClock } from './platform/clock.ts';
 import { createDigests } from './platform/digests.ts';
 import { createDisk } from './platform/disk/disk.ts';
-import { allocatePoolBudget } from './platform/disk/pool_budget.ts';
+import { allocateHalfOfPool, allocatePoolBudget } from './platform/disk/pool_budget.ts';
 import { createEntropy } from './platform/entropy.ts';
 import { FastPaths, newFastPathState, type FastPathState } from './platform/fast_paths.ts';
 import { offersForeignFunctions } from './platform/foreign_functions.ts';
@@ -137,6 +137,7 @@ async function startControl(
     release();
     return taken;
   }
+  const budgets = { poolBudget, kdcBudget: allocateHalfOfPool(poolThreads) };
   const ports: ControlPorts = {
     clock: createClock(),
     digests: createDigests(),
@@ -149,7 +150,7 @@ async function startControl(
     threads: {
       ...threads,
       spawnShard: (thread, shard, exited) =>
-        threads.spawnShard(thread, { shard: shard as ShardBoot, poolBudget } satisfies ShardProgramBoot, exited),
+        threads.spawnShard(thread, { shard: shard as ShardBoot, ...budgets } satisfies ShardProgramBoot, exited),
     },
     entropy: createEntropy(),
     kernels: createKernels(),

@@ -36,6 +36,11 @@ export function allocatePoolBudget(poolThreads: number, logDirs: number): PoolBu
   return memory;
 }
 
+/** Allocates a separate budget of half the pool, for calls that use no log directory but can hang. */
+export function allocateHalfOfPool(poolThreads: number): PoolBudgetMemory {
+  return allocatePoolBudget(threadsKept + Math.floor(poolThreads / 2), 0);
+}
+
 /**
  * The budget as used by one thread. Calls that exceed it wait until another call ends, on this thread or another one.
  */

@@ -8,6 +8,7 @@ import {
   type KerberosKeys,
   type SecurityContext,
 } from '../../port/kerberos.ts';
+import { PoolBudget, type PoolBudgetMemory } from '../disk/pool_budget.ts';
 import {
   GssError,
   GssLibrary,
@@ -93,6 +94,14 @@ export const kerberos: Kerberos = {
     }),
 };
 
+/**
+ * Makes this thread share a budget with others, for the calls that may ask the KDC. A node can have more shards than the
+ * pool has threads, so a KDC that hangs would otherwise stop all syncs, and with them the changes of ACLs.
+ */
+export function shareKdcBudget(memory: PoolBudgetMemory): void {
+  initiating.budget = new PoolBudget(memory);
+}
+
 const [GSS_C_INITIATE, GSS_C_ACCEPT] = [1, 2];
 /** Mutual authentication, sequence numbers and integrity, as RFC 4752 demands. */
 const FLAGS = 2 | 8 | 32;
@@ -103,6 +112,7 @@ type Store = Readonly<Record<string, string | null>>;
 /** The steps of one side run one after the other, so that they take a single thread of the pool from the disks. */
 interface Lane {
   last: Promise<void>;
+  budget?: PoolBudget;
 }
 const accepting: Lane = { last: Promise.resolve() };
 /** A lane of its own, because a KDC that does not answer must not keep clients out. */
@@ -132,7 +142,10 @@ class Context implements SecurityContext {
     const copy = Buffer.from(token);
     this.#lane.last = this.#lane.last.then(async () => {
       if (this.#isClosed) return;
+      const { budget } = this.#lane;
+      if (budget) await new Promise<void>((start) => budget.take(budget.elsewhere, false, start));
       const outcome = await this.#run(copy).catch(failureOf);
+      budget?.giveBack(budget.elsewhere, false);
       setImmediate(() => this.#isClosed || done(outcome));
     });
   }
