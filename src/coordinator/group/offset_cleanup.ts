@@ -220,8 +220,7 @@ function hasExpired(
 ): boolean {
   const { commitTimeMs, expiryTimeMs } = facts;
   const hasReadableSubscriptions = group.type !== 'classic' || group.usesConsumerProtocol;
-  // The members still subscribe to a topic that an ACL keeps out of their expression.
-  if (group.type === 'consumer' && !group.isEmpty && group.partlyMatched.size > 0) return false;
+  if (group.type === 'consumer' && !group.isEmpty && group.mayLackTopics) return false;
   if (!group.isEmpty && (group.phase !== 'Stable' || !hasReadableSubscriptions || group.isSubscribedTo(topic))) {
     return false;
   }

@@ -32,6 +32,7 @@ export class ConsumerGroup extends AssignedGroup<ConsumerMember, ConsumerGroupMe
   /** How many classic members support each of their protocols. */
   readonly #protocols = new Map<string, number>();
   #classicMembers = 0;
+  #membersWithoutSubscription = 0;
   #hashed: { readonly layoutVersion: number; readonly hash: bigint } | null = null;
 
   constructor(id: string, timeline: Timeline, account: GroupAccount) {
@@ -40,6 +41,14 @@ export class ConsumerGroup extends AssignedGroup<ConsumerMember, ConsumerGroupMe
 
   get classicMembers(): number {
     return this.#classicMembers;
+  }
+
+  /**
+   * True while members may want topics that the group does not know. An ACL can keep a topic out of an expression. A Java consumer
+   * that matches a pattern itself joins without topics, and names them one heartbeat later.
+   */
+  get mayLackTopics(): boolean {
+    return this.partlyMatched.size > 0 || this.#membersWithoutSubscription > 0;
   }
 
   override speaksClassic(memberId: string): boolean {
@@ -92,6 +101,7 @@ export class ConsumerGroup extends AssignedGroup<ConsumerMember, ConsumerGroupMe
   protected memberChanged(id: string, old: ConsumerMember | undefined, now: ConsumerMember | undefined): void {
     this.#countTopics(old?.subscribedTopicNames, now?.subscribedTopicNames);
     this.#classicMembers += Number(isClassic(now)) - Number(isClassic(old));
+    this.#membersWithoutSubscription += Number(lacksSubscription(now)) - Number(lacksSubscription(old));
     this.#countProtocols(old, -1);
     this.#countProtocols(now, 1);
     if (old !== undefined) addToCount(this.#votes, old.serverAssignor, -1);
@@ -130,6 +140,10 @@ export class ConsumerGroup extends AssignedGroup<ConsumerMember, ConsumerGroupMe
 /** Whether this is a member that speaks the classic protocol. */
 export function isClassic(member: ConsumerMember | undefined): boolean {
   return member !== undefined && member.classicMemberMetadata !== null;
+}
+
+function lacksSubscription(member: ConsumerMember | undefined): boolean {
+  return member?.subscribedTopicNames.length === 0 && expressionOf(member) === '';
 }
 
 const NOBODY: ReadonlySet<string> = new Set();

@@ -168,6 +168,19 @@ test('no offset expires while an ACL keeps a topic out of an expression, also un
   deepEqual(groups.fetched(), { [`${TOPIC}-0`]: 5 });
 });
 
+test('no offset expires while a member that matches its pattern itself has named no topics yet', () => {
+  const groups = new ConsumerMachine({ retentionMs: 1000, checkIntervalMs: 2000 });
+  groups.addTopic('unread');
+  for (const topic of [TOPIC, 'unread']) groups.commit({ 0: 5 }, { topic });
+  const a = groups.start('a', { subscribedTopicNames: [] });
+  groups.settle();
+  groups.pass(2000);
+  a.beat({ subscribedTopicNames: [TOPIC] });
+  groups.settle();
+  groups.pass(2000);
+  deepEqual(groups.fetched(), { [`${TOPIC}-0`]: 5 });
+});
+
 test('a search ends with its last subscriber, and gives its memory back', () => {
   const groups = withManyTopics(new ConsumerMachine({ bytesMax: 100_000 }));
   for (let round = 1; round <= 30; round++) {
