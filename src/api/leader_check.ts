@@ -41,6 +41,7 @@ export function mayHaveSuccessor(row: RowSnapshot, host: HostView): boolean {
  */
 export function mayUnderstateChangelog(topic: string, row: RowSnapshot, host: HostView): boolean {
   if (!topic.endsWith('-changelog') || !mayHaveSuccessor(row, host)) return false;
+  if (host.followerContacts.mayMissElections) return true;
   const state = new PartitionState();
   if (!host.columns.read(row.slot, state)) return true;
   // A broker that is fenced loses all its partitions, so a successor no longer fetches from it.

@@ -15,7 +15,7 @@ import { METADATA_TOPIC_DIRECTORY } from '../metadata/metadata_topic.ts';
 import type { QuorumLog } from '../metadata/quorum_log.ts';
 import type { QuorumVoter } from '../consensus/voter.ts';
 import type { TopicImage } from '../metadata/topic_image.ts';
-import type { PublishedOffset } from '../metadata/published_offset.ts';
+import { LEASE_MS, type PublishedOffset } from '../metadata/published_offset.ts';
 import { TaskFailure } from '../port/background.ts';
 import type { Log } from '../port/log.ts';
 import { ErrorCode } from '../protocol/errors.ts';
@@ -238,6 +238,11 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
     }
     if (missing === '') return 'waiting for the controllers to elect a leader';
     return `waiting for a majority of the controllers; missing: ${missing}`;
+  }
+
+  /** Whether this node had been without current metadata for a whole lease at that time, and has not caught up since. */
+  isStaleSince(monotonicMs: number): boolean {
+    return monotonicMs > this.#member!.currentMs + LEASE_MS;
   }
 
   /** Whether this node is out of service. See `Withdrawal`. */

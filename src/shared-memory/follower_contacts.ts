@@ -18,6 +18,18 @@ export class FollowerContacts {
     this.#words = new Uint32Array(memory);
   }
 
+  /**
+   * Whether the controllers hear this broker although it gets no metadata. It is not fenced then, so its successor in one
+   * partition can go on fetching others. Only control sets it, in the word behind the entries.
+   */
+  get mayMissElections(): boolean {
+    return Atomics.load(this.#words, MAY_MISS_ELECTIONS) === 1;
+  }
+
+  set mayMissElections(mayMiss: boolean) {
+    Atomics.store(this.#words, MAY_MISS_ELECTIONS, Number(mayMiss));
+  }
+
   fetched(nodeId: number, wallMs: number): void {
     const words = this.#words;
     const entry = entryOf(nodeId);
@@ -54,4 +66,5 @@ const STEADY_SECONDS = 2;
 /** A prime, so that ids such as 1001, 2001 and 3001 spread. */
 const ENTRIES = 4093;
 const ENTRY_WORDS = 3;
-export const followerContactsBytes = 4 * ENTRY_WORDS * ENTRIES;
+const MAY_MISS_ELECTIONS = ENTRY_WORDS * ENTRIES;
+export const followerContactsBytes = 4 * (MAY_MISS_ELECTIONS + 1);

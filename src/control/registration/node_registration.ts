@@ -255,8 +255,11 @@ export class NodeRegistration {
   }
 
   #step(event: BrokerEvent): void {
-    const { clock } = this.#options;
-    for (const effect of this.#broker?.step(event, clock.monotonicMs()) ?? []) this.#carryOut(effect);
+    const { clock, memory, metadata } = this.#options;
+    const broker = this.#broker;
+    if (broker === null) return;
+    for (const effect of broker.step(event, clock.monotonicMs())) this.#carryOut(effect);
+    memory.followerContacts.mayMissElections = metadata.isStaleSince(broker.acceptedMs);
   }
 
   #carryOut(effect: BrokerEffect): void {
