@@ -67,21 +67,24 @@ test('offsets of members that are not consumers never expire, because their topi
   deepEqual(groups.fetched(), offsets);
 });
 
-test('a static member that restarts with another topic keeps the offsets of its old and its new one', () => {
-  for (const topics of [
-    ['payments', TOPIC],
-    [TOPIC, 'payments'],
-  ]) {
+test('a static member that restarts causes a rebalance only with a further topic, and its offsets stay', () => {
+  for (const [before, after, rebalances] of [
+    [['payments'], ['payments', TOPIC], 1],
+    [['payments', TOPIC], [TOPIC, 'payments'], 0],
+    [['payments', TOPIC], ['payments'], 0],
+  ] as const) {
     const groups = new GroupMachine({ ...config, sessionTimeoutMsMax: 2 * DAY_MS });
     groups.commit({ 0: 5 });
-    const worker = { groupInstanceId: 'worker', sessionTimeoutMs: 2 * DAY_MS };
-    let memberId = '';
-    for (const topic of topics) {
-      memberId = groups.join({ ...worker, protocols: [{ name: 'range', metadata: subscription(topic) }] }).answer!
-        .memberId;
-      equal(groups.sync({ memberId }).answer!.errorCode, 0);
-    }
-    passDays(groups, 8, () => equal(groups.heartbeat(memberId), 0));
+    const start = (topics: readonly string[]) => {
+      const protocols = [{ name: 'range', metadata: subscription(...topics) }];
+      const joined = groups.join({ groupInstanceId: 'worker', sessionTimeoutMs: 2 * DAY_MS, protocols }).answer!;
+      equal(groups.sync({ memberId: joined.memberId, generationId: joined.generationId! }).answer!.errorCode, 0);
+      return joined;
+    };
+    const first = start(before);
+    const { generationId, memberId } = start(after);
+    equal(generationId! - first.generationId!, rebalances);
+    passDays(groups, 8, () => equal(groups.heartbeat(memberId, generationId), 0));
     deepEqual(groups.fetched(), offsets);
   }
 });

@@ -1,7 +1,6 @@
 import { assert } from '../../../base/assert.ts';
 import type { Deadline } from '../../../base/deadlines.ts';
 import { ErrorCode } from '../../../protocol/errors.ts';
-import { MEMBER_TOPICS_MAX } from '../../../protocol/member_topics.ts';
 import type { GroupMetadataValue } from '../../../protocol/schema/group_coordinator/02_group_metadata.ts';
 import { textBytes } from '../../memory_budget.ts';
 import {
@@ -274,23 +273,18 @@ export class ClassicGroup {
     this.moveTo(this.members.size === 0 ? 'Empty' : 'CompletingRebalance', wallMs);
   }
 
-  /** Notes to which topics the present members subscribe. */
-  readSubscriptions(): void {
-    this.#setTopics(subscribedTopics(this));
-  }
-
-  /** Notes the topics of a member that has come without a rebalance. The former topics stay, because they are still assigned. */
-  addSubscription(member: ClassicMember): void {
-    // Each restart can add other names.
-    if (this.#topics === null || this.#topics.size > MEMBER_TOPICS_MAX) return this.#setTopics(null);
+  /** Whether the member subscribes to a topic that nobody had named at the last rebalance, so that nobody reads it. */
+  lacksTopicOf(member: ClassicMember): boolean {
+    if (this.#topics === null) return false;
     const { protocolType, protocol } = this;
-    const added = subscribedTopics({ protocolType, protocol, members: new Map([[member.id, member]]) });
-    this.#setTopics(added && new Set([...this.#topics, ...added]));
+    const topics = subscribedTopics({ protocolType, protocol, members: new Map([[member.id, member]]) });
+    return topics !== null && !topics.isSubsetOf(this.#topics);
   }
 
-  /** Without space for their names, all topics count. */
-  #setTopics(topics: ReadonlySet<string> | null): void {
+  /** Notes to which topics the present members subscribe. Without space for their names, all topics count. */
+  readSubscriptions(): void {
     this.#account.addMembers(-this.#topicsBytes);
+    const topics = subscribedTopics(this);
     let bytes = 0;
     for (const topic of topics ?? []) bytes += objectBytes.entry + textBytes(topic);
     const fits = bytes === 0 || bytes <= this.#account.spaceForMembers;

@@ -257,9 +257,9 @@ export class Joining {
     group.replace(old, member);
     rebalances.heard(member);
     group.awaitJoin(member, answer);
-    const needsRebalance = group.phase !== 'Stable' || group.choiceOfMembers() !== group.protocol;
+    const needsRebalance =
+      group.phase !== 'Stable' || group.choiceOfMembers() !== group.protocol || group.lacksTopicOf(member);
     if (needsRebalance) return rebalances.begin(group, causeOf(request, member, 'a static member came back'));
-    group.addSubscription(member);
     const { generation } = group;
     const value = group.stored(({ assignment }) => assignment);
     records.write([{ type: 'group', group: group.id, value, heldBytes: memberBytes(old) }], (errorCode) => {
