@@ -368,7 +368,7 @@ export class FetchHandler implements ApiHandler {
     if (plan.replicaId >= 0 && !plan.isReported) {
       plan.isReported = true;
       this.#followerFetches.send(host);
-      // No partition is known to a client without the rights of a follower.
+      // Denied partitions count as unknown, so a client without ClusterAction cannot pose as a follower.
       if (known > 0) host.followerContacts.fetched(plan.replicaId, host.wallMs);
     }
     return hasError || known === 0 || plan.availableBytes() >= plan.minBytes;

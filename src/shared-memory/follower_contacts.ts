@@ -8,8 +8,8 @@
  * | 1 | time of its first fetch after a silence, in seconds since 1970 |
  * | 2 | time of its last fetch, likewise |
  *
- * Any shard writes. Shards that race write nearly the same times. These are from the wall clock, because only that shows that the
- * machine was suspended. After a jump, all brokers seem silent for a moment.
+ * Any shard writes. Shards that race write nearly the same times. These are from the wall clock, because the monotonic clock
+ * can stand still while the machine is suspended. After a jump, all brokers seem silent for a moment.
  */
 export class FollowerContacts {
   readonly #words: Uint32Array<SharedArrayBuffer>;
