@@ -4,6 +4,7 @@ import { heldSince, NO_PARTITIONS, type CurrentAssignment, type Partitions } fro
 import { assignedRecord, type AssignedRecord } from '../assigned/record_kind.ts';
 import type { ClassicGroup } from '../classic/classic_group.ts';
 import { CONSUMER_KINDS } from '../consumer/consumer_records.ts';
+import { hasName } from '../consumer/subscription.ts';
 import type { GroupCluster } from '../group_cluster.ts';
 import type { TopicNames } from '../topic_names.ts';
 import type { EmbeddedProtocol, TranslatedMember } from './embedded_protocol.ts';
@@ -29,7 +30,8 @@ export function upgradeRecords(group: ClassicGroup, options: UpgradeOptions): As
   const isStable = group.phase === 'Stable';
   const names = new Set(members.flatMap(({ member }) => member.subscribedTopicNames));
   // From now on no leader looks for partitions that nobody reads.
-  const isComplete = isStable && taken.cover(names, options.topics);
+  const isComplete =
+    isStable && taken.cover(names, options.topics) && members.every((one) => wantsAssignment(one, options.topics));
   const epoch = Math.max(group.generation, FIRST_EPOCH);
   const metadataHash = options.cluster.metadataHash(names);
   const records: AssignedRecord[] = [
@@ -82,6 +84,11 @@ function readMembers(
     members.push({ ...translated, id: member.id, listed: taken.take(assignment.partitions) });
   }
   return members;
+}
+
+/** Whether a member subscribes to all topics of its assignment. A static one keeps its assignment when it restarts with fewer. */
+function wantsAssignment({ member, listed }: UpgradedMember, topics: TopicNames): boolean {
+  return [...listed.keys()].every((id) => hasName(member.subscribedTopicNames, topics.byId(id)!.name));
 }
 
 /** Gives each partition to the first member that claims it. Apache Kafka does not load a group with two owners in one epoch. */

@@ -6,7 +6,7 @@ import {
   streamsGroupHeartbeatResponse,
 } from '../../../../src/protocol/schema/88_streams_group_heartbeat.ts';
 import { FakeLog } from '../../fake_log.ts';
-import { bytesOf, GROUP, GroupMachine, TOPIC } from '../../machine.ts';
+import { bytesOf, GROUP, GroupMachine, subscription, TOPIC } from '../../machine.ts';
 import { batchOf, otherGroupRecord, recordsOf, type StoredRecord } from '../../stored_records.ts';
 import { topologyOf } from '../streams/topologies.ts';
 import {
@@ -148,6 +148,20 @@ suite('an upgrade', () => {
     next.commit({ 3: 9 }, { memberId: classic.id, generationIdOrMemberEpoch: 1 }, 7);
     deepEqual([next.fetched(), classic.heartbeat()], [{ [`${TOPIC}-3`]: 9 }, REBALANCE_IN_PROGRESS]);
     settle(modern, classic);
+  });
+
+  test('moves the partitions of a topic that their owner has dropped in a restart', () => {
+    const { groups, classic, modern } = classicGroup({}, 'reader');
+    const joinOther = (...topics: string[]) =>
+      groups.join({ groupInstanceId: 'other', protocols: [{ name: 'range', metadata: subscription(...topics) }] });
+    const other = joinOther(TOPIC);
+    classic.join();
+    const assignments = [{ memberId: other.answer!.memberId, assignment: assignmentOf(ALL) }];
+    groups.sync({ memberId: classic.id, generationId: classic.generation, assignments });
+    joinOther();
+    modern.poll();
+    joinOther();
+    settle(modern);
   });
 
   test('takes along a member that waits for its first assignment', () => {
