@@ -334,9 +334,10 @@ export class LeaderPartition implements IsrProposer {
   }
 
   get #transactions(): LeaderTransactions {
-    return (this.#transactionsIfAny ??= new LeaderTransactions(this.log.producers, this.#tools.guards, (producerId) =>
-      this.#host.inherited(this, producerId),
-    ));
+    return (this.#transactionsIfAny ??= new LeaderTransactions(this.log.producers, this.#tools.guards, {
+      inherited: (producerId) => this.#host.inherited(this, producerId),
+      mayHaveSuccessor: () => this.#followers.count > 0 && !this.#tools.replication.isMetadataFresh(),
+    }));
   }
 
   /** Answers a duplicate like its original. If the original is still waiting, the duplicate waits too. */

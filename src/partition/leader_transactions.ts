@@ -6,6 +6,13 @@ import { ErrorCode } from '../protocol/errors.ts';
 import { PRODUCER_ID_AT, producerEpochOf } from '../protocol/record_batch.ts';
 import type { Guard, VerificationGuards } from './verification_guards.ts';
 
+interface Leader {
+  /** See `LeaderHost.inherited`. */
+  inherited(producerId: ProducerId): void;
+  /** Whether this leader may have been replaced without hearing of it. */
+  mayHaveSuccessor(): boolean;
+}
+
 /**
  * Decides which transactional batches and markers a leader accepts (KIP-890). No batch may open a transaction that its
  * coordinator does not know, because nobody would end it, and `read_committed` would stop there for ever.
@@ -19,12 +26,11 @@ import type { Guard, VerificationGuards } from './verification_guards.ts';
 export class LeaderTransactions {
   readonly #producers: LogProducers;
   readonly #all: VerificationGuards;
-  readonly #inherited: (producerId: ProducerId) => void;
+  readonly #leader: Leader;
   readonly #guards = new ProducerMap<Guard>();
 
-  /** @param inherited see `LeaderHost.inherited` */
-  constructor(producers: LogProducers, all: VerificationGuards, inherited: (producerId: ProducerId) => void) {
-    this.#inherited = inherited;
+  constructor(producers: LogProducers, all: VerificationGuards, leader: Leader) {
+    this.#leader = leader;
     this.#producers = producers;
     this.#all = all;
   }
@@ -60,8 +66,11 @@ export class LeaderTransactions {
     const epoch = producerEpochOf(view, batch);
     const isVerified = this.#confirms(producerId, guard, guardNumber, epoch) || !verifies;
     const verdict = this.#producers.check(view, batch, isVerified);
-    if (verdict === ErrorCode.DUPLICATE_SEQUENCE_NUMBER && this.#hasOriginalEnded(producerId)) {
-      return ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER;
+    if (verdict === ErrorCode.DUPLICATE_SEQUENCE_NUMBER) {
+      if (this.#hasOriginalEnded(producerId)) return ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER;
+      // Only a successor may have that marker. In version 2, the epoch tells the two transactions apart.
+      const hasOwnEpoch = guard?.epoch === epoch && guard.addsPartitions;
+      if (!hasOwnEpoch && this.#leader.mayHaveSuccessor()) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     }
     if (verdict !== ErrorCode.NONE || guard?.epoch !== epoch) return verdict;
     // The log lets an unknown producer begin anywhere. But a batch must not overtake one whose verification has failed.
@@ -71,8 +80,8 @@ export class LeaderTransactions {
 
   /**
    * Returns whether a written marker has ended the transaction of the batch that a duplicate seems to repeat. No client
-   * waits for such a retry. But kafkajs gives the sequence numbers of a failed send to the records of its next transaction,
-   * which would commit without them. They cannot be appended either, because a late retry looks the same.
+   * waits for such a retry. But kafkajs and librdkafka give the sequence numbers of a failed send to the records of their next
+   * transaction, which would commit without them. They cannot be appended either, because a late retry looks the same.
    */
   #hasOriginalEnded(producerId: ProducerId): boolean {
     const { state, original } = this.#producers;
@@ -125,7 +134,7 @@ export class LeaderTransactions {
       guard.confirmedEpoch = epoch;
       // A coordinator confirms a transaction only after all markers of the one before, if it knows of that one.
       const latest = this.#producers.latest(producerId);
-      if (latest.isOpen && latest.epoch < epoch) this.#inherited(producerId);
+      if (latest.isOpen && latest.epoch < epoch) this.#leader.inherited(producerId);
     }
     return guard?.confirmedEpoch === epoch;
   }

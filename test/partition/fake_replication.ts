@@ -24,6 +24,10 @@ export class FakeReplication implements ReplicationHost {
     return epoch !== undefined && (brokerEpoch < 0 || brokerEpoch === epoch);
   }
 
+  isMetadataFresh(): boolean {
+    return true;
+  }
+
   forgetFollowers(): void {
     this.published.clear();
   }

@@ -21,6 +21,7 @@ export interface ReplicationOptions {
   readonly lagMsMax: number;
   readonly clock: Clock;
   readonly cluster: ClusterImage;
+  readonly isMetadataFresh: () => boolean;
   readonly table: Pick<PartitionTable, 'logNumberOf'>;
   readonly followers: FollowerTable;
   /** Returns the replica in this slot, if this shard has it. */
@@ -52,6 +53,10 @@ export class Replication implements ReplicationHost {
 
   nowMs(): number {
     return this.#options.clock.monotonicMs();
+  }
+
+  isMetadataFresh(): boolean {
+    return this.#options.isMetadataFresh();
   }
 
   isEligible(nodeId: number, brokerEpoch: number, directory: Uuid | null): boolean {

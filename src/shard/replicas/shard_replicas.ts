@@ -68,6 +68,7 @@ export function buildReplicas(options: ReplicasOptions, host: ReplicasHost): Sha
     lagMsMax: config.replication.replicaLagMsMax,
     clock: ports.clock,
     cluster: image.cluster,
+    isMetadataFresh: options.isMetadataFresh,
     table: memory.table,
     followers: memory.followers,
     replicaAt: (slot) => partitions.bySlot(slot),

@@ -60,6 +60,7 @@ class Setup {
       defer: () => assert.fail(),
     },
     cluster: this.cluster,
+    isMetadataFresh: () => true,
     table: { logNumberOf: (slot) => slot },
     followers: this.followers,
     replicaAt: (slot) => (slot === 3 ? this.replica : undefined),

@@ -107,3 +107,38 @@ test('a former leader with a full disk does not state the end of a changelog, al
   assert.ok(scenario.leader(TOPIC) === former);
   assert.equal(errorOfEnd(scenario, CHANGELOG), NOT_LEADER_OR_FOLLOWER);
 });
+
+test('a former leader does not take the batch of a later transaction for a retry (I7)', () => {
+  using scenario = new TransactionScenario({ replicas: [[2, 3, 4]] });
+  const producer = scenario.init('teller', 1);
+  scenario.write(producer, 'aborted');
+  cutOff(scenario);
+  scenario.end(producer, false);
+  scenario.must(wire.addingPartitions(producer, TOPIC, [0]));
+  const batch = wire.batchOf(producer, 0, ['key', 'next'], scenario.node(FORMER).wall.nowMs());
+  const reusing = wire.producing(producer, TOPIC, 0, batch);
+  assert.equal(scenario.errorFrom(FORMER, reusing), NOT_LEADER_OR_FOLLOWER);
+  assert.equal(scenario.ask(reusing).errorCode, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
+});
+
+for (const [protocol, replicas, expected] of [
+  [1, [2, 3, 4], NOT_LEADER_OR_FOLLOWER],
+  [1, [2], NONE],
+  [2, [2, 3, 4], NONE],
+] as const) {
+  const outcome = expected === NONE ? 'succeeds' : 'waits';
+  test(`without controllers, a retry of protocol ${protocol} ${outcome} with the replicas ${replicas.join()}`, () => {
+    using scenario = new TransactionScenario({ replicas: [replicas] });
+    const producer = scenario.init('teller', protocol);
+    scenario.node(CONTROLLER).kill();
+    scenario.world.runFor(LEASE_MS);
+    scenario.write(producer, 'first');
+    const request = scenario.producing(producer, 0, ['key', 'second']);
+    scenario.must(request);
+    assert.equal(scenario.errorFrom(FORMER, request), expected);
+    scenario.recover();
+    scenario.must(request);
+    scenario.end(producer, true);
+    scenario.shows(['first', 'second']);
+  });
+}
