@@ -28,6 +28,8 @@ interface ClosedSegment {
   /** Paths of the files that are synced together with the segment: its indexes and its producer state. */
   readonly companions: readonly string[];
   file: File | null;
+  /** True if the segment has left the log. Only the producer state at its end remains to be synced. */
+  readonly isRemoved?: true;
 }
 
 /**
@@ -120,11 +122,15 @@ export class LogFlusher {
     }
   }
 
-  /** Drops closed segments that were removed from the log or replaced by synced ones. */
+  /**
+   * Drops closed segments that were removed from the log or replaced by synced ones. Their producer snapshots are still
+   * synced, because no replay can rebuild them now.
+   */
   removed(baseOffsets: readonly number[]): void {
-    for (let index = this.#closed.length - 1; index >= 0; index--) {
-      if (!baseOffsets.includes(this.#closed[index]!.baseOffset)) continue;
-      const file = this.#closed.splice(index, 1)[0]!.file;
+    for (const [index, { baseOffset, endOffset, companions, file }] of this.#closed.entries()) {
+      if (!baseOffsets.includes(baseOffset)) continue;
+      const snapshots = companions.filter((path) => path.endsWith('.snapshot'));
+      this.#closed[index] = { baseOffset, endOffset, companions: snapshots, file: null, isRemoved: true };
       if (file !== null && this.#activeFile === file) this.#activeFile = null;
       file?.close();
     }
@@ -135,7 +141,7 @@ export class LogFlusher {
     for (const segment of this.#closed) {
       const wasOpen = segment.file !== null;
       const file = this.#open(segment);
-      const error = file instanceof DiskError ? file : (file.sync() ?? this.#syncPathsNow(segment.companions));
+      const error = file instanceof DiskError ? file : (file?.sync() ?? this.#syncPathsNow(this.#remaining(segment)));
       if (!wasOpen) release(segment);
       if (error !== null) return error;
     }
@@ -215,7 +221,7 @@ export class LogFlusher {
     if (file instanceof DiskError) return this.#fail(file);
     this.#syncLater(file, () =>
       this.#syncCompanions(segment, 0, () => {
-        if (this.#closed[0] === segment) this.#closed.shift()!.file!.close();
+        if (this.#closed[0] === segment) this.#closed.shift()!.file?.close();
         // This file was the active one when the flush began. It is synced now.
         if (this.#activeFile === file) this.#activeFile = null;
         this.#syncClosed();
@@ -223,17 +229,23 @@ export class LogFlusher {
     );
   }
 
-  #open(segment: ClosedSegment): File | DiskError {
-    if (segment.file !== null) return segment.file;
+  #open(segment: ClosedSegment): File | DiskError | null {
+    if (segment.file !== null || segment.isRemoved) return segment.file;
     const file = this.#disk.open(segmentPath(this.#directory, segment.baseOffset, '.log'), 'write');
     if (!(file instanceof DiskError)) segment.file = file;
     return file;
   }
 
+  /** The snapshot of a removed segment goes with the next segment. Opening it then would create an empty one. */
+  #remaining({ companions, isRemoved }: ClosedSegment): readonly string[] {
+    return isRemoved ? companions.filter((path) => this.#disk.exists(path)) : companions;
+  }
+
   #syncCompanions(segment: ClosedSegment, index: number, next: () => void): void {
+    const path = this.#remaining(segment)[index];
     // The segment may have been removed while its log was synced.
-    if (this.#closed[0] !== segment || index === segment.companions.length) return next();
-    const file = this.#disk.open(segment.companions[index]!, 'write');
+    if (this.#closed[0] !== segment || path === undefined) return next();
+    const file = this.#disk.open(path, 'write');
     if (file instanceof DiskError) return this.#fail(file);
     file.syncLater((error) => {
       file.close();
@@ -256,11 +268,11 @@ export class LogFlusher {
   }
 
   #syncActive(): void {
-    if (this.#activeFile === null) return this.#finish();
     this.#syncLater(this.#activeFile, () => this.#finish());
   }
 
-  #syncLater(file: File, next: () => void): void {
+  #syncLater(file: File | null, next: () => void): void {
+    if (file === null) return next();
     file.syncLater((error) => this.#goOn(error, next));
   }
 

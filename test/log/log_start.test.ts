@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { PartitionLog } from '../../src/log/partition_log.ts';
 import { inArena, makeBatch } from './batches.ts';
 import { assertFails, directory, LogMachine } from './log_machine.ts';
+import { writeRecord } from './transaction_writes.ts';
 
 const config = { segmentBytes: 300 };
 
@@ -132,4 +133,19 @@ test('a segment whose records were all deleted is removed as soon as it is close
   assert.equal(log.segments.length, 1);
   assert.equal(log.roll(), null);
   assert.deepEqual([log.segments.length, log.activeSegmentBaseOffset, log.sizeBytes], [1, 30, 0]);
+});
+
+test('producers outlive a loss of power although their segments were removed before they were synced', () => {
+  for (let seed = 0; seed < 20; seed++) {
+    const machine = new LogMachine(seed);
+    const log = machine.open();
+    for (const producerId of [1, 2]) {
+      writeRecord(machine, log, producerId);
+      assert.equal(machine.advance(log, log.logEndOffset), null);
+      assert.equal(log.roll(), null);
+    }
+    assert.equal(machine.flush(log), null);
+    machine.crash(true);
+    assert.equal(machine.open().producers.count, 2, `seed ${seed}`);
+  }
 });
