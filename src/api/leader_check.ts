@@ -66,6 +66,6 @@ export function errorOfRead(failure: LogFailure | null): ErrorCode {
 }
 
 const BEYOND_END =
-  'a client that reads beyond the end of a partition, or asks for the end of a changelog, waits because this broker has no current metadata and may no longer be the leader: check that it reaches an active controller';
+  'a client that reads beyond the end of a partition, or asks for the end of a changelog, waits because this broker has no current metadata and may no longer be the leader: check that it reaches an active controller, and that the disk of its metadata log works and has space';
 /** A consumer that still waits asks again within this time. */
 const QUIET_MS = 15_000;
