@@ -10,8 +10,12 @@ export interface Api {
   collect(exposition: Exposition): void;
 }
 
+/** Node remembers a failed import, so each attempt gets its own URL. */
+let attempts = 0;
+
 /** Loads the API. It is a bundle of its own, so that a node which only serves metrics does not pay for it. */
 export async function loadApi(host: HttpHost, access: Access): Promise<Api> {
-  const { openApi } = (await import(apiUrl().href)) as { openApi: (host: HttpHost, access: Access) => Api };
+  const url = `${apiUrl().href}?attempt=${++attempts}`;
+  const { openApi } = (await import(url)) as { openApi: (host: HttpHost, access: Access) => Api };
   return openApi(host, access);
 }

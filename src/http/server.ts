@@ -28,7 +28,7 @@ export function startServer(
   const access = new Access(host);
   const routes = parts.flatMap((part) => part.routes ?? []);
   const hasApi = loadApi !== undefined && config.http.api.mode !== 'off';
-  let loading: Promise<Api> | undefined;
+  const loadedApi = loadOnce(() => loadApi!(access));
   let api: Api | undefined;
   const paths = ['/metrics', ...routes.map(({ path }) => path), ...(hasApi ? API_PATHS : [])];
   /** By path, and then by status. */
@@ -84,7 +84,7 @@ export function startServer(
     API_PATHS.map((path) => `${path}*`),
     async (context) => {
       if (!hasApi) return context.text('this node serves no API and no console; see millrace.http.api.mode\n', 404);
-      api = await (loading ??= loadApi(access));
+      api = await loadedApi();
       return api.respond(context.env);
     },
   );
@@ -94,6 +94,16 @@ export function startServer(
     return context.text("the request has failed; the node's log says why\n", 500);
   });
   return listen({ config: config.http, application: app.fetch, connections, log, rareLog });
+}
+
+/** Tries again only after a failed read, as when no descriptor was free. Other attempts would pile up copies of the module. */
+function loadOnce(load: () => Promise<Api>): () => Promise<Api> {
+  let loading: Promise<Api> | null = null;
+  return () =>
+    (loading ??= load().catch((error: NodeJS.ErrnoException) => {
+      if (error.syscall !== undefined) loading = null;
+      throw error;
+    }));
 }
 
 function metricsResponse(text: AsyncGenerator<Uint8Array>): Response {

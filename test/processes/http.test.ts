@@ -1,5 +1,6 @@
 /** The HTTP side of real nodes. `test/http/` has its rules and limits in detail. */
 import { deepEqual, doesNotMatch, equal, match, notEqual, ok, rejects } from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
 import { test, type TestContext } from 'node:test';
@@ -128,4 +129,19 @@ test('each node of a cluster gets its own port, and only if that is asked for', 
   equal(cluster.nodes[0]!.httpUrl, null);
   notEqual(cluster.nodes[1]!.httpUrl, null);
   equal((await get(`${cluster.nodes[1]!.httpUrl}/metrics`)).status, 200);
+});
+
+test('the API loads later if no file descriptor was free at its first use', options, async (t) => {
+  await using broker = await BrokerProcess.start({ shards: 1, overrides: ANY_PORT });
+  const url = /(http:\S+)\/metrics/.exec(await broker.line(/metrics at/))![1]!;
+  const limitTo = (count: number): boolean =>
+    spawnSync('prlimit', ['--pid', String(broker.pid), `--nofile=${count}:`]).status === 0;
+  const socket = await connectTo(url);
+  socket.write('GET /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n');
+  await once(socket, 'data');
+  if (!limitTo(3)) return t.skip('needs prlimit');
+  socket.write('GET /api/v1/topics HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n');
+  match(await restOf(socket), /HTTP\/1.1 500/);
+  ok(limitTo(1024));
+  equal((await get(`${url}/api/v1/topics`)).status, 200);
 });
