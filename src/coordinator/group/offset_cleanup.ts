@@ -34,6 +34,8 @@ export class OffsetCleanup {
   readonly #options: OffsetCleanupOptions;
   readonly #next: Deadline;
   readonly #loadedMs: number;
+  /** By group and topic: since when each check has found members, but no subscriber of the topic. */
+  readonly #unreadSinceMs = new WeakMap<Group, ReadonlyMap<string, number>>();
   /** Deleted topics that the next sweep must look for. Null if it must look at all offsets. */
   #unswept: Set<string> | null = null;
   #isSweeping = false;
@@ -156,11 +158,15 @@ export class OffsetCleanup {
     const { groups, offsets, transactional, log, clock, retentionMs } = this.#options;
     const wallMs = clock.wallMs();
     const topics = new Set<string>();
+    const unread = new Map<string, number>();
     let partitions = 0;
     for (const { topic, partition, facts } of offsets.entries(group.id)) {
       // The group was deleted between two steps. A new one with its id may have members.
       if (!groups.has(group)) break;
-      const isExpired = hasExpired(group, topic, facts, wallMs, retentionMs, this.#loadedMs);
+      const sinceMs = this.#unreadSinceMs.get(group)?.get(topic) ?? wallMs;
+      if (!group.isEmpty && !group.isSubscribedTo(topic)) unread.set(topic, sinceMs);
+      const awaitsSubscriber = !group.isEmpty && wallMs - sinceMs < Math.min(retentionMs, SUBSCRIBER_GRACE_MS);
+      const isExpired = !awaitsSubscriber && hasExpired(group, topic, facts, wallMs, retentionMs, this.#loadedMs);
       if (!isExpired || transactional.has(group.id, topic, partition)) yield NO_RECORDS;
       else {
         if (topics.size < NAMED_TOPICS_MAX) topics.add(topic);
@@ -168,6 +174,8 @@ export class OffsetCleanup {
         yield removalOf(group.id, topic, partition);
       }
     }
+    if (unread.size > 0) this.#unreadSinceMs.set(group, unread);
+    else this.#unreadSinceMs.delete(group);
     if (partitions === 0) return;
     log.info('offsets of a group expired: nothing was committed within offsets.retention.minutes', {
       group: group.id,
@@ -238,5 +246,10 @@ function abandonedMs(group: Group, loadedMs: number): number {
   return assignmentEpoch === group.metadata.epoch && assignmentTimestamp > 0 ? assignmentTimestamp : loadedMs;
 }
 
+/**
+ * Time for the only subscriber of a topic to come back. It begins again under a new coordinator, so with the whole retention
+ * time such offsets might never expire.
+ */
+const SUBSCRIBER_GRACE_MS = 24 * 60 * 60 * 1000;
 /** Topics that the line about expired offsets names. */
 const NAMED_TOPICS_MAX = 20;

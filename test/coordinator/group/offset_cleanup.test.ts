@@ -57,6 +57,23 @@ test('offsets of topics that the members no longer read expire', () => {
   deepEqual(groups.fetched(), offsets);
 });
 
+test('old offsets stay for a day each time that their topic loses its last subscriber', () => {
+  const groups = new GroupMachine({ ...config, sessionTimeoutMsMax: 20 * DAY_MS });
+  const sessionTimeoutMs = 20 * DAY_MS;
+  groups.commit({ 0: 5 });
+  const { memberId } = groups.joinTwice({ sessionTimeoutMs }).answer!;
+  groups.sync({ memberId });
+  const read = (topic: string, days: number) => {
+    const protocols = [{ name: 'range', metadata: subscription(topic) }];
+    const { generationId } = groups.join({ memberId, sessionTimeoutMs, protocols }).answer!;
+    equal(groups.sync({ memberId, generationId: generationId! }).answer!.errorCode, 0);
+    groups.pass(days * DAY_MS);
+    return groups.fetched();
+  };
+  for (let round = 0; round < 2; round++) deepEqual([read(TOPIC, 8), read('payments', 0.75)], [offsets, offsets]);
+  deepEqual(read('payments', 0.5), {});
+});
+
 test('offsets of members that are not consumers never expire, because their topics are unknown', () => {
   const groups = new GroupMachine({ ...config, sessionTimeoutMsMax: 2 * DAY_MS });
   groups.commit({ 0: 5 });

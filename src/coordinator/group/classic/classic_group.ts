@@ -14,7 +14,7 @@ import {
 } from './classic_member.ts';
 import { objectBytes, type GroupAccount } from '../group_budget.ts';
 import type { Rebalance } from '../rebalance_history.ts';
-import { CONSUMER_PROTOCOL, subscribedTopics } from './subscriptions.ts';
+import { CONSUMER_PROTOCOL, subscribedTopics, topicsOf } from './subscriptions.ts';
 
 /**
  * State of a group, with the names that Kafka's tools show.
@@ -60,6 +60,8 @@ export class ClassicGroup {
   isTentative = false;
   /** The generation that was taken over from a consumer group, where each member had a protocol of its own. */
   inheritedGeneration = -1;
+  /** When to look for unread partitions next. Infinity if no static member can have restarted in this generation. */
+  assignmentCheckMs = 0;
   readonly #account: GroupAccount;
   readonly #staticMembers = new Map<string, string>();
   readonly #protocolVotes = new Map<string, number>();
@@ -95,6 +97,10 @@ export class ClassicGroup {
   set protocolType(type: string | null) {
     this.#account.addStored(textBytes(type) - textBytes(this.#protocolType));
     this.#protocolType = type;
+  }
+
+  get hasStaticMembers(): boolean {
+    return this.#staticMembers.size > 0;
   }
 
   get phase(): GroupPhase {
@@ -269,6 +275,7 @@ export class ClassicGroup {
     this.generation = (this.generation + 1) & 0x7fff_ffff;
     this.protocol = this.choiceOfMembers();
     this.readSubscriptions();
+    this.assignmentCheckMs = Infinity;
     this.unsynced.clear();
     this.moveTo(this.members.size === 0 ? 'Empty' : 'CompletingRebalance', wallMs);
   }
@@ -276,9 +283,8 @@ export class ClassicGroup {
   /** Whether the member subscribes to a topic that nobody had named at the last rebalance, so that nobody reads it. */
   lacksTopicOf(member: ClassicMember): boolean {
     if (this.#topics === null) return false;
-    const { protocolType, protocol } = this;
-    const topics = subscribedTopics({ protocolType, protocol, members: new Map([[member.id, member]]) });
-    return topics !== null && !topics.isSubsetOf(this.#topics);
+    const topics = topicsOf(member, this.protocol);
+    return topics !== null && !new Set(topics).isSubsetOf(this.#topics);
   }
 
   /** Notes to which topics the present members subscribe. Without space for their names, all topics count. */

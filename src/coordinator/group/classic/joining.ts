@@ -260,6 +260,7 @@ export class Joining {
     const needsRebalance =
       group.phase !== 'Stable' || group.choiceOfMembers() !== group.protocol || group.lacksTopicOf(member);
     if (needsRebalance) return rebalances.begin(group, causeOf(request, member, 'a static member came back'));
+    group.assignmentCheckMs = 0;
     const { generation } = group;
     const value = group.stored(({ assignment }) => assignment);
     records.write([{ type: 'group', group: group.id, value, heldBytes: memberBytes(old) }], (errorCode) => {

@@ -1,3 +1,4 @@
+import type { Clock } from '../../../port/clock.ts';
 import type { Log } from '../../../port/log.ts';
 import { ErrorCode } from '../../../protocol/errors.ts';
 import type { HeartbeatRequest } from '../../../protocol/schema/12_heartbeat.ts';
@@ -21,7 +22,9 @@ import type { GroupAccount } from '../group_budget.ts';
 import type { GroupRecord } from '../group_records.ts';
 import type { GroupRegistry } from '../group_registry.ts';
 import type { MixedGroups } from '../migration/mixed_groups.ts';
+import type { TopicNames } from '../topic_names.ts';
 import { syncResponse, type Rebalances } from './rebalances.ts';
+import { hasUnreadPartitions } from './subscriptions.ts';
 
 type LeaveResponse = Encodable<typeof leaveGroupResponse>;
 
@@ -33,6 +36,8 @@ export interface MembershipOptions {
   readonly account: GroupAccount;
   readonly stalls: PartitionStalls;
   readonly log: Log;
+  readonly clock: Clock;
+  readonly topics: TopicNames;
 }
 
 /** Handles the requests of members that have joined: SyncGroup, Heartbeat and LeaveGroup. */
@@ -44,8 +49,10 @@ export class Membership {
   readonly #account: GroupAccount;
   readonly #stalls: PartitionStalls;
   readonly #log: Log;
+  readonly #clock: Clock;
+  readonly #topics: TopicNames;
 
-  constructor({ groups, mixed, rebalances, records, account, stalls, log }: MembershipOptions) {
+  constructor({ groups, mixed, rebalances, records, account, stalls, log, clock, topics }: MembershipOptions) {
     this.#groups = groups;
     this.#mixed = mixed;
     this.#rebalances = rebalances;
@@ -53,6 +60,8 @@ export class Membership {
     this.#account = account;
     this.#stalls = stalls;
     this.#log = log;
+    this.#clock = clock;
+    this.#topics = topics;
   }
 
   /** Handles SyncGroup. The leader sends the assignments of all members, and the others wait for theirs. */
@@ -87,7 +96,20 @@ export class Membership {
     if (rejection !== ErrorCode.NONE) return rejection;
     if (generationId !== group.generation) return ErrorCode.ILLEGAL_GENERATION;
     this.#rebalances.heard(group.members.get(memberId)!);
+    if (group.hasStaticMembers && memberId === group.leader) this.#checkAssignment(group);
     return group.phase === 'PreparingRebalance' ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE;
+  }
+
+  /**
+   * Rebalances if the restart of a static member has left partitions unread. It keeps its assignment although it may have dropped a
+   * topic, and a restarted leader can overlook new partitions. The rebalance ends these checks, so they cannot cause a loop.
+   */
+  #checkAssignment(group: ClassicGroup): void {
+    const nowMs = this.#clock.monotonicMs();
+    if (group.phase !== 'Stable' || nowMs < group.assignmentCheckMs) return;
+    group.assignmentCheckMs = nowMs + ASSIGNMENT_CHECK_MS;
+    if (!hasUnreadPartitions(group, this.#topics)) return;
+    this.#rebalances.begin(group, { reason: 'no member reads some partitions', member: '', clientHost: '' });
   }
 
   leave(request: LeaveGroupRequest, apiVersion: number, answer: (response: LeaveResponse) => void): void {
@@ -216,3 +238,5 @@ function rejectionOfSync(group: ClassicGroup, request: SyncGroupRequest): ErrorC
 const SEVERAL_MEMBERS_FROM = 3;
 /** KIP-559 */
 const PROTOCOL_REQUIRED_FROM = 5;
+/** A check decodes the subscriptions and assignments of all members, so most heartbeats skip it. */
+const ASSIGNMENT_CHECK_MS = 10_000;

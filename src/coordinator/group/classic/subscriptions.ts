@@ -1,38 +1,71 @@
 import { ByteReader } from '../../../base/bytes.ts';
 import { codecOf } from '../../../protocol/codec.ts';
-import { consumerProtocolSubscription } from '../../../protocol/schema/consumer_protocol.ts';
+import {
+  consumerProtocolAssignment,
+  consumerProtocolSubscription,
+} from '../../../protocol/schema/consumer_protocol.ts';
+import type { TopicNames } from '../topic_names.ts';
 import type { ClassicMember } from './classic_member.ts';
 
 /** Protocol type of consumers, whose subscriptions the coordinator can read. */
 export const CONSUMER_PROTOCOL = 'consumer';
 
+interface Subscribers {
+  readonly protocolType: string | null;
+  readonly protocol: string | null;
+  readonly members: ReadonlyMap<string, ClassicMember>;
+}
+
 /**
  * Returns the topics to which the members of a group subscribe. Null if the members are not consumers, or if the
  * metadata of a member is not in Kafka's format, or if there is more of it than a turn should read.
  */
-export function subscribedTopics(group: {
-  readonly protocolType: string | null;
-  readonly protocol: string | null;
-  readonly members: ReadonlyMap<string, ClassicMember>;
-}): ReadonlySet<string> | null {
+export function subscribedTopics(group: Subscribers): ReadonlySet<string> | null {
   if (group.protocolType !== CONSUMER_PROTOCOL) return null;
   const topics = new Set<string>();
   if (group.members.size > 0 && group.protocol === null) return null;
   let bytes = 0;
   for (const member of group.members.values()) {
-    const metadata = member.metadataFor(group.protocol);
-    bytes += metadata.length;
-    if (bytes > METADATA_BYTES_MAX) return null;
-    const reader = new ByteReader(decodeText).resetTo(metadata);
-    reader.int16();
-    // All versions begin with the fields of version 0.
-    const subscription = codecOf(consumerProtocolSubscription).decode(reader, 0);
-    if (subscription === null) return null;
-    for (const topic of subscription.topics) topics.add(topic);
+    bytes += member.metadataFor(group.protocol).length;
+    const own = bytes > METADATA_BYTES_MAX ? null : topicsOf(member, group.protocol);
+    if (own === null) return null;
+    for (const topic of own) topics.add(topic);
   }
   return topics;
 }
 
+/** Returns the topics of one consumer, or null if its metadata is not in Kafka's format. */
+export function topicsOf(member: ClassicMember, protocol: string | null): readonly string[] | null {
+  return codecOf(consumerProtocolSubscription).decode(bodyOf(member.metadataFor(protocol)), 0)?.topics ?? null;
+}
+
+/** Whether a subscribed topic has more partitions than its subscribers were given. False if the coordinator cannot tell. */
+export function hasUnreadPartitions(group: Subscribers, topics: TopicNames): boolean {
+  const subscribed = COMPLETE_ASSIGNORS.has(group.protocol) ? subscribedTopics(group) : null;
+  // Some clients send no bytes for an idle member.
+  const assigned = [...group.members.values()].filter(({ assignment }) => assignment.length > 0);
+  if (subscribed === null || assigned.length === 0) return false;
+  const counts = new Map<string, number>();
+  for (const member of assigned) {
+    const assignment = codecOf(consumerProtocolAssignment).decode(bodyOf(member.assignment), 0);
+    if (assignment === null) return false;
+    const own = new Set(topicsOf(member, group.protocol));
+    for (const { topic, partitions } of assignment.assignedPartitions) {
+      if (own.has(topic)) counts.set(topic, (counts.get(topic) ?? 0) + partitions.length);
+    }
+  }
+  return subscribed.values().some((name) => (counts.get(name) ?? 0) < (topics.byName(name)?.partitionCount ?? 0));
+}
+
+/** Skips the version, because all versions begin with the fields of version 0. */
+function bodyOf(bytes: Uint8Array): ByteReader {
+  const reader = new ByteReader(decodeText).resetTo(bytes);
+  reader.int16();
+  return reader;
+}
+
+/** Assignors that hand out all partitions. Others may leave some out on purpose. */
+const COMPLETE_ASSIGNORS = new Set<string | null>(['range', 'roundrobin', 'sticky', 'cooperative-sticky', 'stream']);
 /** Four times what the record of a group can hold by default. */
 const METADATA_BYTES_MAX = 4 * 1024 * 1024;
 
