@@ -3,7 +3,9 @@ import { ZERO_UUID } from '../base/uuid.ts';
 import { addRaftVoterRequest, addRaftVoterResponse } from '../protocol/schema/80_add_raft_voter.ts';
 import { removeRaftVoterRequest, removeRaftVoterResponse } from '../protocol/schema/81_remove_raft_voter.ts';
 import { accepted, AdminError, orFailure } from './admin_error.ts';
+import { registeredBrokers } from './brokers.ts';
 import type { ClusterClient } from './cluster_client.ts';
+import { describeConfigs } from './configs.ts';
 import { listMembers } from './members.ts';
 import { describeQuorum } from './quorum.ts';
 import type { Quorum } from './shapes/quorum.ts';
@@ -35,10 +37,30 @@ export async function addVoter(
   if (observer === undefined) {
     throw new AdminError('not-found', `node ${nodeId} does not follow the quorum; start it as a controller first`);
   }
+  await checkIsController(cluster, nodeId);
   const directoryId = observer.directoryId ?? ZERO_UUID;
   const body = { clusterId, timeoutMs: CHANGE_MS, voterId: nodeId, voterDirectoryId: directoryId, listeners };
   accepted(await cluster.askAny(ADD_VOTER, body, CHANGE_MS), `node ${nodeId}`);
   return { nodeId, directoryId };
+}
+
+/**
+ * Rejects if the node runs only as a broker. Brokers follow the quorum too, and the leader would accept one. Its vote would be
+ * missing in every election, and a broker of Apache Kafka ends when it gets one.
+ */
+async function checkIsController(cluster: ClusterClient, nodeId: number): Promise<void> {
+  // A controller that was once a broker keeps a fenced registration.
+  if (!(await registeredBrokers(cluster)).some((one) => one.nodeId === nodeId && !one.isFenced)) return;
+  const configs = await orFailure(describeConfigs(cluster, { nodeId }));
+  if (configs instanceof AdminError) {
+    const why = `cannot read process.roles of node ${nodeId}, to check that it is a controller: ${configs.message}`;
+    throw new AdminError(configs.kind, why, configs.errorCode);
+  }
+  if (configs.find(({ name }) => name === 'process.roles')?.value?.includes('controller')) return;
+  throw new AdminError(
+    'conflict',
+    `node ${nodeId} is only a broker, so it cannot vote; check the id, or add controller to its process.roles`,
+  );
 }
 
 export async function removeVoter(cluster: ClusterClient, nodeId: number): Promise<Voter> {

@@ -2,10 +2,39 @@ import { deepEqual, equal, match, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import { AdminError } from '../../src/admin/admin_error.ts';
 import { ClusterClient } from '../../src/admin/cluster_client.ts';
-import { removalWarnings, removeVoter } from '../../src/admin/voters.ts';
+import { addVoter, removalWarnings, removeVoter } from '../../src/admin/voters.ts';
+import { ErrorCode } from '../../src/protocol/errors.ts';
 import { MemberState } from '../../src/protocol/schema/millrace/20003_topology_update.ts';
 
 const answering = (askAny: () => Promise<object>) => ({ askAny }) as unknown as ClusterClient;
+
+test('a running broker gets a vote only if it says that it is a controller too', async () => {
+  let additions = 0;
+  const add = (roles: string, isFenced = false, errorCode: number = ErrorCode.NONE): Promise<unknown> => {
+    const [leader, observer] = [1, 2].map((replicaId) => ({
+      replicaId,
+      replicaDirectoryId: 'd',
+      lastFetchTimestamp: 1,
+    }));
+    const partitions = [{ errorCode: 0, leaderId: 1, currentVoters: [leader], observers: [observer] }];
+    const brokers = [{ brokerId: 2, host: 'b', port: 1, isFenced }];
+    const cluster = {
+      learn() {},
+      ask: () => ({ results: [{ errorCode, configs: [{ name: 'process.roles', value: roles }] }] }),
+      askAny(_: unknown, body: object) {
+        if ('voterId' in body) additions++;
+        return { errorCode: 0, brokers, nodes: [], topics: [{ partitions }] };
+      },
+    };
+    return addVoter(cluster as unknown as ClusterClient, 2, []);
+  };
+  await rejects(add('broker'), /node 2 is only a broker/);
+  await rejects(add('', false, ErrorCode.CLUSTER_AUTHORIZATION_FAILED), /cannot read process.roles of node 2/);
+  equal(additions, 0);
+  await add('broker,controller');
+  await add('controller', true);
+  equal(additions, 2);
+});
 
 test('a voter stays if another one has died so recently that it still counts as following', async () => {
   let [nowMs, deathMs, removals] = [0, 500, 0];
