@@ -2,8 +2,8 @@ import { ErrorCode } from '../protocol/errors.ts';
 import type { MetadataResponse } from '../protocol/schema/03_metadata.ts';
 import { writeTxnMarkersRequest, writeTxnMarkersResponse } from '../protocol/schema/27_write_txn_markers.ts';
 import { describeProducersRequest, describeProducersResponse } from '../protocol/schema/61_describe_producers.ts';
-import { accepted, AdminError } from './admin_error.ts';
-import { distinctNodes } from './brokers.ts';
+import { accepted, AdminError, orFailure } from './admin_error.ts';
+import { distinctNodes, gatherFromBrokers } from './brokers.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { COORDINATOR_LOGS } from './coordinators.ts';
 import { batchesOf, wholePage } from './lists.ts';
@@ -18,7 +18,7 @@ import {
 } from './partitions.ts';
 import type { MissingNode, Page } from './shapes/common.ts';
 import type { HangingTransaction, Transaction, TransactionStart } from './shapes/transactions.ts';
-import { mayDescribeAllIds, reportedTransactions } from './transactions.ts';
+import { checkLoaded, mayDescribeAllIds, reportedTransactions } from './transactions.ts';
 
 interface HangingSearch {
   readonly topic?: string | undefined;
@@ -145,6 +145,7 @@ async function ownersOf(cluster: ClusterClient, open: readonly HangingTransactio
   if (open.length === 0) return new Map();
   const witnesses = [...new Set(open.map(({ leader }) => leader))];
   const before = await coordinators(cluster, witnesses);
+  const unloaded = await orFailure(checkLoaded(cluster, before ?? []));
   const { items, missing } = await reportedTransactions(cluster, [
     ...new Set(open.map(({ producerId }) => BigInt(producerId))),
   ]);
@@ -165,18 +166,22 @@ async function ownersOf(cluster: ClusterClient, open: readonly HangingTransactio
   }
   if (open.every((one) => owners.has(producerKey(one)))) return owners;
   if (before === null) await checkHiddenLog(cluster);
-  if (await mayDescribeAllIds(cluster)) return owners;
-  throw new AdminError(
-    'denied',
-    "cannot tell which transactions hang without the right to describe the transactional id '*'",
-  );
+  if (!(await mayDescribeAllIds(cluster))) {
+    throw new AdminError(
+      'denied',
+      "cannot tell which transactions hang without the right to describe the transactional id '*'",
+    );
+  }
+  if (!(unloaded instanceof AdminError)) return owners;
+  throw new AdminError(unloaded.kind, `cannot tell which transactions hang: ${unloaded.message}`);
 }
 
-/** Rejects if a coordinator may be missing unnoticed. Only Millrace reports an error while its log has no leader. */
+/** Rejects if a coordinator may be missing unnoticed. Only Millrace reports an error while its log has no leader, or a new one. */
 async function checkHiddenLog(cluster: ClusterClient): Promise<void> {
   const [log] = (await cluster.metadata([TRANSACTION_LOG])).topics;
   if (log?.errorCode !== ErrorCode.TOPIC_AUTHORIZATION_FAILED) return;
-  if ((await cluster.versionsOf(await cluster.anyBroker())).isMillrace) return;
+  const { answers, missing } = await gatherFromBrokers(cluster, (nodeId) => cluster.versionsOf(nodeId));
+  if (missing.length === 0 && answers.every(({ isMillrace }) => isMillrace)) return;
   throw new AdminError(
     'denied',
     `cannot tell which transactions hang without the right to describe the topic ${TRANSACTION_LOG}`,

@@ -1,3 +1,4 @@
+import { coordinatorPartition } from '../protocol/coordinator_partition.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import {
   initProducerIdRequest,
@@ -127,6 +128,31 @@ function fence(
 export async function mayDescribeAllIds(cluster: ClusterClient): Promise<boolean> {
   const { transactionStates } = await cluster.askAny(DESCRIBE_TRANSACTIONS, { transactionalIds: ['*'] });
   return transactionStates[0]!.errorCode !== ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+}
+
+/**
+ * Rejects unless each coordinator of Apache Kafka has loaded its partitions of the log. It calls itself their leader before it
+ * begins to load them, and until then lists none of their transactions. Only a question about a single id gets an error.
+ *
+ * @param leaders by partition of the coordinators' log
+ */
+export async function checkLoaded(cluster: ClusterClient, leaders: readonly (number | null)[]): Promise<void> {
+  const ids = new Map<number, string>();
+  for (let number = 0; ids.size < leaders.length; number++) {
+    // Java's hash counts in base 31, so these ids have consecutive hashes, and soon cover all partitions.
+    const digits = number.toString(31).replace(/./g, (digit) => String.fromCharCode(0x40 + parseInt(digit, 31)));
+    const id = `millrace-probe-${digits}`;
+    ids.set(coordinatorPartition(id, leaders.length), id);
+  }
+  for (const [leader, led] of Map.groupBy(ids, ([partition]) => leaders[partition] ?? null)) {
+    if (leader === null || (await cluster.versionsOf(leader)).isMillrace) continue;
+    const transactionalIds = led.map(([, id]) => id);
+    const { transactionStates } = await cluster.ask(leader, DESCRIBE_TRANSACTIONS, { transactionalIds });
+    for (const one of transactionStates) {
+      if (one.errorCode === ErrorCode.TRANSACTIONAL_ID_NOT_FOUND) continue;
+      accepted(one, `broker ${leader} may not have loaded its transactions yet`);
+    }
+  }
 }
 
 async function describe(cluster: ClusterClient, coordinator: number, ids: string[]): Promise<Transaction[]> {

@@ -1,7 +1,9 @@
-import { equal, rejects } from 'node:assert/strict';
+import { deepEqual, equal, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import { ClusterClient } from '../../src/admin/cluster_client.ts';
 import { abortHanging, findHanging } from '../../src/admin/hanging_transactions.ts';
+import { checkLoaded } from '../../src/admin/transactions.ts';
+import { coordinatorPartition } from '../../src/protocol/coordinator_partition.ts';
 import { ErrorCode } from '../../src/protocol/errors.ts';
 import type { Message } from '../../src/protocol/schema_language.ts';
 
@@ -46,7 +48,8 @@ function clusterOf(
     return Promise.resolve({ topics: [{ name, errorCode: 0, partitions }] });
   };
   const askAny = (api: { request: Message }) => ask(1, api);
-  const parts = { options: { clock: { wallMs: () => 0 } }, learn() {}, metadata, ask, askAny };
+  const versionsOf = () => ({ isMillrace: true });
+  const parts = { options: { clock: { wallMs: () => 0 } }, learn() {}, metadata, ask, askAny, versionsOf };
   return Object.setPrototypeOf(parts, ClusterClient.prototype) as ClusterClient;
 }
 
@@ -79,6 +82,28 @@ test('nothing is said to hang, or aborted, while a coordinator has not heard of 
   await rejects(abortHanging(cutOff(), { topic: 't', partition: 0, startOffset: 5 }), /cannot tell/);
 });
 
+test('nothing is said to hang, or aborted, while a new coordinator of Apache Kafka has not begun to load', async () => {
+  const kafka = (errorCode: number) =>
+    Object.assign(clusterOf(1, [5, 5], errorCode), { versionsOf: () => ({ isMillrace: false }) });
+  const elected = () => kafka(ErrorCode.NOT_COORDINATOR);
+  await rejects(findHanging(elected(), { topic: 't' }), /cannot tell.* not have loaded/);
+  await rejects(abortHanging(elected(), { topic: 't', partition: 0, startOffset: 5 }), /cannot tell/);
+  equal((await findHanging(kafka(ErrorCode.TRANSACTIONAL_ID_NOT_FOUND), { topic: 't' })).total, 1);
+});
+
+test('a coordinator of Apache Kafka is asked about each partition that it leads', async () => {
+  for (const length of [1, 31, 50, 961]) {
+    const leaders = Array.from({ length }, (_, partition) => partition % 3);
+    const asked: number[] = [];
+    const ask = (nodeId: number, _: unknown, { transactionalIds }: { transactionalIds: string[] }) => {
+      for (const id of transactionalIds) asked[coordinatorPartition(id, length)] = nodeId;
+      return { transactionStates: [] };
+    };
+    await checkLoaded({ ask, versionsOf: () => ({ isMillrace: false }) } as unknown as ClusterClient, leaders);
+    deepEqual(asked, leaders);
+  }
+});
+
 test('nothing is aborted if a coordinator is alone in sync, and the leader of the records knows another', async () => {
   const cutOff = clusterOf(3, [5, 5], ErrorCode.NOT_COORDINATOR, { ownView: 2 });
   await rejects(abortHanging(cutOff, { topic: 't', partition: 0, startOffset: 5 }), /cannot tell/);
@@ -89,9 +114,13 @@ test("nothing is aborted in Apache Kafka by a user who cannot see whether the co
   const hiding = (isMillrace: boolean): ClusterClient =>
     Object.assign(clusterOf(1), {
       metadata: (names: string[]) => (names[0] === 't' ? clusterOf(1).metadata(names) : hidden),
-      askAny: () => ({ errorCode: 0, brokers: [{ brokerId: 1 }], transactionStates: [{ errorCode: 0 }] }),
+      askAny: () => ({
+        errorCode: 0,
+        brokers: [{ brokerId: 1 }, { brokerId: 2 }],
+        transactionStates: [{ errorCode: 0 }],
+      }),
       anyBroker: () => 1,
-      versionsOf: () => ({ isMillrace }),
+      versionsOf: (nodeId: number) => ({ isMillrace: isMillrace || nodeId === 1 }),
     });
   equal((await findHanging(hiding(true), { topic: 't' })).total, 1);
   await rejects(abortHanging(hiding(false), { topic: 't', partition: 0, startOffset: 5 }), /describe the topic __tr/);
