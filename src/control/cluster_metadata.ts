@@ -240,9 +240,13 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
     return `waiting for a majority of the controllers; missing: ${missing}`;
   }
 
-  /** Whether this node had been without current metadata for a whole lease at that time, and has not caught up since. */
-  isStaleSince(monotonicMs: number): boolean {
-    return monotonicMs > this.#member!.currentMs + LEASE_MS;
+  /**
+   * Whether this node has fallen behind although a controller was within reach: it could not store metadata, or had got none for
+   * a whole lease when its last heartbeat was accepted.
+   */
+  mayMissElections(acceptedMs: number): boolean {
+    const { currentMs, driver } = this.#member!;
+    return driver.writeFailedMs >= currentMs || acceptedMs > currentMs + LEASE_MS;
   }
 
   /** Whether this node is out of service. See `Withdrawal`. */

@@ -259,7 +259,7 @@ export class NodeRegistration {
     const broker = this.#broker;
     if (broker === null) return;
     for (const effect of broker.step(event, clock.monotonicMs())) this.#carryOut(effect);
-    memory.followerContacts.mayMissElections = metadata.isStaleSince(broker.acceptedMs);
+    memory.followerContacts.mayMissElections = metadata.mayMissElections(broker.acceptedMs);
   }
 
   #carryOut(effect: BrokerEffect): void {

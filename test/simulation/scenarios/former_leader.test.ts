@@ -94,19 +94,22 @@ test('without controllers, a leader states the end of a changelog while all in-s
   assert.equal(errorOfEnd(scenario, CHANGELOG), NOT_LEADER_OR_FOLLOWER);
 });
 
-test('a former leader with a full disk does not state the end of a changelog, although its followers fetch others', () => {
-  using scenario = new TransactionScenario({ replicas: [3, 4].map((follower) => [FORMER, follower]) });
-  createChangelog(scenario);
-  const former = scenario.node(FORMER);
-  former.disk.faults.arm({ operations: ['write'], times: Infinity, effect: { kind: 'error', code: 'ENOSPC' } });
-  scenario.poll('the changelog is handed over', () => {
-    scenario.send(scenario.producing(null, 0, ['key', 'refused']));
-    return scenario.leader(CHANGELOG) !== former;
+for (const controller of ['runs', 'has failed']) {
+  test(`a former leader with a full disk does not state the end of a changelog while its followers fetch others and the controller ${controller}`, () => {
+    using scenario = new TransactionScenario({ replicas: [3, 4].map((follower) => [FORMER, follower]) });
+    createChangelog(scenario);
+    const former = scenario.node(FORMER);
+    former.disk.faults.arm({ operations: ['write'], times: Infinity, effect: { kind: 'error', code: 'ENOSPC' } });
+    scenario.poll('the changelog is handed over', () => {
+      scenario.send(scenario.producing(null, 0, ['key', 'refused']));
+      return scenario.leader(CHANGELOG) !== former;
+    });
+    if (controller === 'has failed') scenario.node(1).kill();
+    scenario.world.runFor(2 * LEASE_MS);
+    assert.ok(scenario.leader(TOPIC) === former);
+    assert.equal(errorOfEnd(scenario, CHANGELOG), NOT_LEADER_OR_FOLLOWER);
   });
-  scenario.world.runFor(2 * LEASE_MS);
-  assert.ok(scenario.leader(TOPIC) === former);
-  assert.equal(errorOfEnd(scenario, CHANGELOG), NOT_LEADER_OR_FOLLOWER);
-});
+}
 
 test('a former leader does not take the batch of a later transaction for a retry (I7)', () => {
   using scenario = new TransactionScenario({ replicas: [[2, 3, 4]] });
