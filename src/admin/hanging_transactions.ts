@@ -3,7 +3,7 @@ import type { MetadataResponse } from '../protocol/schema/03_metadata.ts';
 import { writeTxnMarkersRequest, writeTxnMarkersResponse } from '../protocol/schema/27_write_txn_markers.ts';
 import { describeProducersRequest, describeProducersResponse } from '../protocol/schema/61_describe_producers.ts';
 import { accepted, AdminError, orFailure } from './admin_error.ts';
-import { distinctNodes, gatherFromBrokers } from './brokers.ts';
+import { distinctNodes } from './brokers.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { COORDINATOR_LOGS } from './coordinators.ts';
 import { batchesOf, wholePage } from './lists.ts';
@@ -38,7 +38,11 @@ export async function findHanging(
     topic === undefined
       ? (among ? (await cluster.metadata(among)).topics : await existingTopics(cluster, null)).flatMap(partitionsOf)
       : await chosenPartitions(cluster, topic, partitions);
-  const { open, missing } = await openIn(cluster, searched);
+  // No transaction writes to the coordinators' log, and a search there would need Read on it.
+  const { open, missing } = await openIn(
+    cluster,
+    searched.filter((one) => one.topic !== TRANSACTION_LOG),
+  );
   const nowMs = cluster.options.clock.wallMs();
   const old = open.filter(({ lastWriteMs }) => Math.max(0, nowMs - lastWriteMs) >= olderThanMs);
   const owners = await ownersOf(cluster, old);
@@ -176,12 +180,10 @@ async function ownersOf(cluster: ClusterClient, open: readonly HangingTransactio
   throw new AdminError(unloaded.kind, `cannot tell which transactions hang: ${unloaded.message}`);
 }
 
-/** Rejects if a coordinator may be missing unnoticed. Only Millrace reports an error while its log has no leader, or a new one. */
+/** Rejects if the user cannot see who the coordinators are. One could then be missing unnoticed, or not know of its election. */
 async function checkHiddenLog(cluster: ClusterClient): Promise<void> {
   const [log] = (await cluster.metadata([TRANSACTION_LOG])).topics;
   if (log?.errorCode !== ErrorCode.TOPIC_AUTHORIZATION_FAILED) return;
-  const { answers, missing } = await gatherFromBrokers(cluster, (nodeId) => cluster.versionsOf(nodeId));
-  if (missing.length === 0 && answers.every(({ isMillrace }) => isMillrace)) return;
   throw new AdminError(
     'denied',
     `cannot tell which transactions hang without the right to describe the topic ${TRANSACTION_LOG}`,

@@ -109,21 +109,22 @@ test('nothing is aborted if a coordinator is alone in sync, and the leader of th
   await rejects(abortHanging(cutOff, { topic: 't', partition: 0, startOffset: 5 }), /cannot tell/);
 });
 
-test("nothing is aborted in Apache Kafka by a user who cannot see whether the coordinators' log has leaders", async () => {
+test('nothing is said to hang, or aborted, for a user who cannot see who the coordinators are', async () => {
   const hidden = { topics: [{ errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, partitions: [] }] };
-  const hiding = (isMillrace: boolean): ClusterClient =>
+  const hiding = (): ClusterClient =>
     Object.assign(clusterOf(1), {
       metadata: (names: string[]) => (names[0] === 't' ? clusterOf(1).metadata(names) : hidden),
-      askAny: () => ({
-        errorCode: 0,
-        brokers: [{ brokerId: 1 }, { brokerId: 2 }],
-        transactionStates: [{ errorCode: 0 }],
-      }),
-      anyBroker: () => 1,
-      versionsOf: (nodeId: number) => ({ isMillrace: isMillrace || nodeId === 1 }),
+      askAny: () => ({ errorCode: 0, brokers: [{ brokerId: 1 }], transactionStates: [{ errorCode: 0 }] }),
     });
-  equal((await findHanging(hiding(true), { topic: 't' })).total, 1);
-  await rejects(abortHanging(hiding(false), { topic: 't', partition: 0, startOffset: 5 }), /describe the topic __tr/);
+  await rejects(findHanging(hiding(), { topic: 't' }), /describe the topic __tr/);
+  await rejects(abortHanging(hiding(), { topic: 't', partition: 0, startOffset: 5 }), /describe the topic __tr/);
+});
+
+test("the search needs no right to read the coordinators' log", async () => {
+  const partitions = [{ partitionIndex: 0, errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED }];
+  const name = '__transaction_state';
+  const cluster = Object.assign(clusterOf(1), { ask: () => ({ topics: [{ name, partitions }] }) });
+  deepEqual(await findHanging(cluster, { among: [name] }), { items: [], total: 0, missing: [] });
 });
 
 test('a transaction hangs if its coordinator is in another one of the same producer', async () => {
