@@ -110,7 +110,10 @@ function ageText(sinceMs: number | null): string {
   return durationText(sinceMs === null || sinceMs < 0 ? null : Math.max(0, Date.now() - sinceMs));
 }
 
-const CAUTION = 'A transaction also seems to hang if you may not describe its transactional id.\n';
+const CAUTION =
+  'A transaction also seems to hang if you may not describe its transactional id.\n' +
+  'It may be committed in other partitions, if its marker was lost or Apache Kafka has skipped it.\n' +
+  "In that case, read its records with 'millrace consume --uncommitted', and write them again.\n";
 const FLINK_CAUTION =
   'If the producer is a Flink job, restore it instead: an abort can lose records of its last checkpoint.\n';
 const COLUMNS: readonly Column<Transaction>[] = [
