@@ -49,8 +49,10 @@ export async function addVoter(
  * missing in every election, and a broker of Apache Kafka ends when it gets one.
  */
 async function checkIsController(cluster: ClusterClient, nodeId: number): Promise<void> {
+  const broker = (await registeredBrokers(cluster)).find((one) => one.nodeId === nodeId);
+  if (broker === undefined) return checkIsNoHiddenBroker(cluster, nodeId);
   // A controller that was once a broker keeps a fenced registration.
-  if (!(await registeredBrokers(cluster)).some((one) => one.nodeId === nodeId && !one.isFenced)) return;
+  if (broker.isFenced) return;
   const configs = await orFailure(describeConfigs(cluster, { nodeId }));
   if (configs instanceof AdminError) {
     const why = `cannot read process.roles of node ${nodeId}, to check that it is a controller: ${configs.message}`;
@@ -60,6 +62,18 @@ async function checkIsController(cluster: ClusterClient, nodeId: number): Promis
   throw new AdminError(
     'conflict',
     `node ${nodeId} is only a broker, so it cannot vote; check the id, or add controller to its process.roles`,
+  );
+}
+
+/** Rejects if the node is a running broker that lacks this client's listener. Only Millrace lists those. */
+async function checkIsNoHiddenBroker(cluster: ClusterClient, nodeId: number): Promise<void> {
+  const members = await orFailure(listMembers(cluster));
+  const member = members instanceof AdminError ? undefined : members.find((one) => one.nodeId === nodeId);
+  // `progress` has a text while the broker is fenced.
+  if (!member?.isBroker || member.progress !== null) return;
+  throw new AdminError(
+    'conflict',
+    `cannot check that broker ${nodeId} is a controller, because it lacks the listener of -b; check the id, or use one of its listeners`,
   );
 }
 

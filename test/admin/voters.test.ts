@@ -10,30 +10,40 @@ const answering = (askAny: () => Promise<object>) => ({ askAny }) as unknown as 
 
 test('a running broker gets a vote only if it says that it is a controller too', async () => {
   let additions = 0;
-  const add = (roles: string, isFenced = false, errorCode: number = ErrorCode.NONE): Promise<unknown> => {
+  const add = (
+    roles: string,
+    { isFenced = false, isListed = true } = {},
+    errorCode: number = ErrorCode.NONE,
+  ): Promise<unknown> => {
     const [leader, observer] = [1, 2].map((replicaId) => ({
       replicaId,
       replicaDirectoryId: 'd',
       lastFetchTimestamp: 1,
     }));
     const partitions = [{ errorCode: 0, leaderId: 1, currentVoters: [leader], observers: [observer] }];
-    const brokers = [{ brokerId: 2, host: 'b', port: 1, isFenced }];
+    const address = { host: 'b', port: 1 };
+    const brokers = isListed ? [{ brokerId: 2, ...address, isFenced }] : [];
+    const otherNodes = [
+      { nodeId: 2, address, isBroker: isFenced || roles.includes('broker'), progress: isFenced ? 'no contact' : null },
+    ];
     const cluster = {
       learn() {},
       ask: () => ({ results: [{ errorCode, configs: [{ name: 'process.roles', value: roles }] }] }),
       askAny(_: unknown, body: object) {
         if ('voterId' in body) additions++;
-        return { errorCode: 0, brokers, nodes: [], topics: [{ partitions }] };
+        return { errorCode: 0, brokers, nodes: [], otherNodes, topics: [{ partitions }] };
       },
     };
     return addVoter(cluster as unknown as ClusterClient, 2, []);
   };
   await rejects(add('broker'), /node 2 is only a broker/);
-  await rejects(add('', false, ErrorCode.CLUSTER_AUTHORIZATION_FAILED), /cannot read process.roles of node 2/);
+  await rejects(add('', {}, ErrorCode.CLUSTER_AUTHORIZATION_FAILED), /cannot read process.roles of node 2/);
+  await rejects(add('broker', { isListed: false }), /lacks the listener/);
   equal(additions, 0);
   await add('broker,controller');
-  await add('controller', true);
-  equal(additions, 2);
+  await add('controller', { isFenced: true });
+  for (const isFenced of [false, true]) await add('controller', { isFenced, isListed: false });
+  equal(additions, 4);
 });
 
 test('a voter stays if another one has died so recently that it still counts as following', async () => {
