@@ -149,7 +149,7 @@ async function ownersOf(cluster: ClusterClient, open: readonly HangingTransactio
   if (open.length === 0) return new Map();
   const witnesses = [...new Set(open.map(({ leader }) => leader))];
   const before = await coordinators(cluster, witnesses);
-  const unloaded = await orFailure(checkLoaded(cluster, before ?? []));
+  const unready = await orFailure(checkReady(cluster, before ?? [], open));
   const { items, missing } = await reportedTransactions(cluster, [
     ...new Set(open.map(({ producerId }) => BigInt(producerId))),
   ]);
@@ -176,8 +176,28 @@ async function ownersOf(cluster: ClusterClient, open: readonly HangingTransactio
       "cannot tell which transactions hang without the right to describe the transactional id '*'",
     );
   }
-  if (!(unloaded instanceof AdminError)) return owners;
-  throw new AdminError(unloaded.kind, `cannot tell which transactions hang: ${unloaded.message}`);
+  if (!(unready instanceof AdminError)) return owners;
+  throw new AdminError(unready.kind, `cannot tell which transactions hang: ${unready.message}`);
+}
+
+/** Rejects if a coordinator would leave out transactions or their topics without an error. One that is cut off has old ACLs. */
+async function checkReady(
+  cluster: ClusterClient,
+  leaders: readonly (number | null)[],
+  open: readonly HangingTransaction[],
+): Promise<void> {
+  const names = [...new Set(open.map(({ topic }) => topic))];
+  const checks = Array.from(new Set(leaders.filter((one) => one !== null)), async (nodeId) => {
+    const { topics } = await cluster.metadataAt(nodeId, names);
+    const hidesTopic = topics.some(({ errorCode }) => errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+    if (!hidesTopic && (await mayDescribeAllIds(cluster, nodeId))) return;
+    throw new AdminError(
+      'denied',
+      `broker ${nodeId} gives you fewer rights than the others, so it may have old ACLs; try again later`,
+    );
+  });
+  await Promise.all(checks);
+  await checkLoaded(cluster, leaders);
 }
 
 /** Rejects if the user cannot see who the coordinators are. One could then be missing unnoticed, or not know of its election. */

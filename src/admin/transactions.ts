@@ -125,8 +125,11 @@ function fence(
 }
 
 /** Whether an ACL for all transactional ids, or the lack of ACLs, lets the user describe them. Single ids may still be denied. */
-export async function mayDescribeAllIds(cluster: ClusterClient): Promise<boolean> {
-  const { transactionStates } = await cluster.askAny(DESCRIBE_TRANSACTIONS, { transactionalIds: ['*'] });
+export async function mayDescribeAllIds(cluster: ClusterClient, nodeId?: number): Promise<boolean> {
+  const body = { transactionalIds: ['*'] };
+  const { transactionStates } = await (nodeId === undefined
+    ? cluster.askAny(DESCRIBE_TRANSACTIONS, body)
+    : cluster.ask(nodeId, DESCRIBE_TRANSACTIONS, body));
   return transactionStates[0]!.errorCode !== ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
 }
 

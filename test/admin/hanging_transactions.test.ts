@@ -120,6 +120,20 @@ test('nothing is said to hang, or aborted, for a user who cannot see who the coo
   await rejects(abortHanging(hiding(), { topic: 't', partition: 0, startOffset: 5 }), /describe the topic __tr/);
 });
 
+test("nothing is aborted while a coordinator has not heard of the user's rights", async () => {
+  const hidden = { topics: [{ errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED }] };
+  const hidesTopic = Object.assign(clusterOf(1), {
+    metadataAt: (nodeId: number, names: string[]) =>
+      names[0] === 't' ? hidden : clusterOf(1).metadataAt(nodeId, names),
+  });
+  const hidesIds = Object.assign(clusterOf(1, [5, 5], ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED), {
+    askAny: () => ({ errorCode: 0, brokers: [{ brokerId: 1 }], transactionStates: [{ errorCode: 0 }] }),
+  });
+  for (const cluster of [hidesTopic, hidesIds]) {
+    await rejects(abortHanging(cluster, { topic: 't', partition: 0, startOffset: 5 }), /may have old ACLs/);
+  }
+});
+
 test("the search needs no right to read the coordinators' log", async () => {
   const partitions = [{ partitionIndex: 0, errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED }];
   const name = '__transaction_state';
