@@ -304,8 +304,8 @@ export class LogProducers {
     const paths: string[] = [];
     if (aborted.entries > 0) paths.push(segmentPath(this.#directory, baseOffset, '.txnindex'));
     const snapshot = segmentPath(this.#directory, snapshotOffset, '.snapshot');
-    // An empty log has no snapshot.
-    if (snapshotOffset === this.#latestSnapshotOffset && this.#disk.exists(snapshot)) paths.push(snapshot);
+    // An empty log has no snapshot, and a recovery writes only the last ones.
+    if (this.#disk.exists(snapshot)) paths.push(snapshot);
     return paths;
   }
 

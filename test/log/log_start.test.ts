@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { recoverLog } from '../../src/log/log_recovery.ts';
 import type { PartitionLog } from '../../src/log/partition_log.ts';
 import { inArena, makeBatch } from './batches.ts';
 import { assertFails, directory, LogMachine } from './log_machine.ts';
@@ -145,6 +146,25 @@ test('producers outlive a loss of power although their segments were removed bef
       assert.equal(log.roll(), null);
     }
     assert.equal(machine.flush(log), null);
+    machine.crash(true);
+    assert.equal(machine.open().producers.count, 2, `seed ${seed}`);
+  }
+});
+
+test('producers of a removed segment outlive a loss of power although a recovery has rewritten their snapshot', () => {
+  for (let seed = 0; seed < 20; seed++) {
+    const machine = new LogMachine(seed);
+    const killed = machine.open();
+    writeRecord(machine, killed, 1);
+    assert.equal(killed.roll(), null);
+    writeRecord(machine, killed, 2);
+    machine.restart();
+    machine.disk.syncDirectory('/data');
+    const options = machine.options();
+    assert.equal(recoverLog(options, options).failure, null);
+    const log = machine.open({}, { cleanShutdown: true });
+    assert.equal(machine.flush(log), null);
+    assert.equal(machine.deleteOldest(log, 1), null);
     machine.crash(true);
     assert.equal(machine.open().producers.count, 2, `seed ${seed}`);
   }
