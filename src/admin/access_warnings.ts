@@ -17,7 +17,7 @@ export function aclWarnings({ principal, operation, resourceType, resourceName, 
   }
   if (/^user:/i.test(principal) && !principal.startsWith('User:')) {
     warnings.push(`"${principal}" matches no user; write the type as User`);
-  } else if (/^[^:]*(?:=|:\/\/)/.test(principal)) {
+  } else if (/^(?!\s*User:).*[:=]/.test(principal)) {
     warnings.push(`"${principal}" matches no user; put User: in front of it`);
   }
   if (/^(?:User:)?\s|\s$/.test(principal)) warnings.push(`the space in "${principal}" counts as a part of the name`);

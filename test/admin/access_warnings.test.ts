@@ -25,7 +25,10 @@ test('warns of ACLs that do not cover what they seem to', () => {
   match(warningsWith({ resourceType: 'cluster', operation: 'write' }).join(), /write is no operation of a cluster/);
   match(warningsWith({ principal: ' User:bob' }).join(), /the space/);
   match(warningsWith({ resourceType: 'group', resourceName: 'g\r' }).join(), /the space/);
-  for (const principal of ['CN=urn:x', 'spiffe://a/b']) match(warningsWith({ principal }).join(), /put User:/);
+  for (const principal of ['CN=urn:x', 'spiffe://a/b', 'system:serviceaccount:shop:web', 'client:web']) {
+    match(warningsWith({ principal }).join(), /put User:/);
+    deepEqual(warningsWith({ principal: `User:${principal}` }), []);
+  }
   for (const host of ['010.0.0.1', 'localhost', 'db', '10.0.0.*', '10.0.0.1:9092']) {
     match(warningsWith({ host }).join(), /matches no client/);
   }
