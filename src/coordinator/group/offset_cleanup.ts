@@ -34,8 +34,6 @@ export class OffsetCleanup {
   readonly #options: OffsetCleanupOptions;
   readonly #next: Deadline;
   readonly #loadedMs: number;
-  /** By group and topic: since when each check has found members, but no subscriber of the topic. */
-  readonly #unreadSinceMs = new WeakMap<Group, ReadonlyMap<string, number>>();
   /** Deleted topics that the next sweep must look for. Null if it must look at all offsets. */
   #unswept: Set<string> | null = null;
   #isSweeping = false;
@@ -158,13 +156,16 @@ export class OffsetCleanup {
     const { groups, offsets, transactional, log, clock, retentionMs } = this.#options;
     const wallMs = clock.wallMs();
     const topics = new Set<string>();
-    const unread = new Map<string, number>();
+    const unread = new Set<string>();
     let partitions = 0;
     for (const { topic, partition, facts } of offsets.entries(group.id)) {
       // The group was deleted between two steps. A new one with its id may have members.
       if (!groups.has(group)) break;
-      const sinceMs = this.#unreadSinceMs.get(group)?.get(topic) ?? wallMs;
-      if (!group.isEmpty && !group.isSubscribedTo(topic)) unread.set(topic, sinceMs);
+      const sinceMs = group.unreadSinceMs?.get(topic) ?? wallMs;
+      if (!group.isEmpty && !group.isSubscribedTo(topic)) {
+        unread.add(topic);
+        (group.unreadSinceMs ??= new Map()).set(topic, sinceMs);
+      }
       const awaitsSubscriber = !group.isEmpty && wallMs - sinceMs < Math.min(retentionMs, SUBSCRIBER_GRACE_MS);
       const isExpired = !awaitsSubscriber && hasExpired(group, topic, facts, wallMs, retentionMs, this.#loadedMs);
       if (!isExpired || transactional.has(group.id, topic, partition)) yield NO_RECORDS;
@@ -174,8 +175,8 @@ export class OffsetCleanup {
         yield removalOf(group.id, topic, partition);
       }
     }
-    if (unread.size > 0) this.#unreadSinceMs.set(group, unread);
-    else this.#unreadSinceMs.delete(group);
+    const kept = [...(group.unreadSinceMs ?? [])].filter(([topic]) => unread.has(topic));
+    group.unreadSinceMs = kept.length > 0 ? new Map(kept) : null;
     if (partitions === 0) return;
     log.info('offsets of a group expired: nothing was committed within offsets.retention.minutes', {
       group: group.id,

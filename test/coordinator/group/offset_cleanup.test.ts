@@ -4,6 +4,7 @@ import { ErrorCode } from '../../../src/protocol/errors.ts';
 import { FakeLog } from '../fake_log.ts';
 import { GROUP, GroupMachine, subscription, TOPIC } from '../machine.ts';
 import { batchOf, offsetRecord } from '../stored_records.ts';
+import { ConsumerMachine } from './consumer/consumer_machine.ts';
 
 const DAY_MS = 86_400_000;
 const config = { retentionMs: 7 * DAY_MS, checkIntervalMs: 600_000 };
@@ -71,7 +72,23 @@ test('old offsets stay for a day each time that their topic loses its last subsc
     return groups.fetched();
   };
   for (let round = 0; round < 2; round++) deepEqual([read(TOPIC, 8), read('payments', 0.75)], [offsets, offsets]);
+  read(TOPIC, 0);
+  deepEqual(read('payments', 0.75), offsets, 'a subscriber between two checks counts too');
   deepEqual(read('payments', 0.5), {});
+});
+
+test('a member of a consumer group keeps old offsets although it subscribes only between the checks', () => {
+  const groups = new ConsumerMachine({ retentionMs: 1000, checkIntervalMs: 2000 });
+  groups.commit({ 0: 5 });
+  groups.start('other', { subscribedTopicNames: ['payments'] });
+  for (let round = 0; round < 3; round++) {
+    groups.start('job').leave();
+    groups.settle();
+    groups.pass(2000);
+  }
+  deepEqual(groups.fetched(), offsets);
+  groups.pass(2000);
+  deepEqual(groups.fetched(), {});
 });
 
 test('offsets of members that are not consumers never expire, because their topics are unknown', () => {

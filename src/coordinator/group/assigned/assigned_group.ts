@@ -67,6 +67,8 @@ export abstract class AssignedGroup<
   readonly targets: Table<Partitions>;
   /** True while DeleteGroups removes the offsets, which can take several turns. Nobody may join or commit meanwhile. */
   isBeingDeleted = false;
+  /** Since when topics with offsets have had no subscriber. `OffsetCleanup` adds a topic, and a subscriber removes it. */
+  unreadSinceMs: Map<string, number> | null = null;
   readonly #timeline: Timeline;
   readonly #account: GroupAccount;
   readonly #tables = new Map<RecordKind, TimelineMap<string, unknown>>();

@@ -56,6 +56,8 @@ export class ClassicGroup {
   hasNewMember = false;
   /** True while DeleteGroups removes the offsets, which can take several turns. Nobody may join or commit meanwhile. */
   isBeingDeleted = false;
+  /** Since when topics with offsets have had no subscriber. `OffsetCleanup` adds a topic, and a subscriber removes it. */
+  unreadSinceMs: Map<string, number> | null = null;
   /** True while the records that have made this group of a consumer group are not committed. */
   isTentative = false;
   /** The generation that was taken over from a consumer group, where each member had a protocol of its own. */
@@ -297,6 +299,8 @@ export class ClassicGroup {
     this.#topics = fits ? topics : null;
     this.#topicsBytes = fits ? bytes : 0;
     this.#account.addMembers(this.#topicsBytes);
+    if (topics === null) this.unreadSinceMs = null;
+    else for (const topic of topics) this.unreadSinceMs?.delete(topic);
   }
 
   /** Whether members may be reading this topic. Its offsets must then be kept. */

@@ -130,7 +130,10 @@ export class ConsumerGroup extends AssignedGroup<ConsumerMember, ConsumerGroupMe
   #countTopics(old: readonly string[] = [], now: readonly string[] = []): void {
     if (old === now) return;
     const before = this.#topics.size;
-    for (const name of now) addToCount(this.#topics, name, 1);
+    for (const name of now) {
+      addToCount(this.#topics, name, 1);
+      this.unreadSinceMs?.delete(name);
+    }
     const most = this.#topics.size;
     for (const name of old) addToCount(this.#topics, name, -1);
     if (most > before || most > this.#topics.size) this.#hashed = null;
