@@ -50,7 +50,7 @@ function endInEpoch(current: Transaction, { producerId, producerEpoch, isCommit 
  * | Ongoing | prepared | prepared | fenced | fenced |
  * | Empty | invalid | prepared | fenced | fenced |
  * | CompleteCommit | invalid | prepared | succeeds | invalid |
- * | CompleteAbort | invalid | prepared | invalid | succeeds |
+ * | CompleteAbort | invalid | prepared | fenced | succeeds |
  */
 function endWithBump(current: Transaction, request: Ending, at: Circumstances): Decision {
   if (isPrepared(current)) return WAIT;
@@ -69,6 +69,8 @@ function endWithBump(current: Transaction, request: Ending, at: Circumstances): 
   // its first rejected batch, and must not get that epoch. At lower levels, a timeout or a load also leaves version 0.
   const hasSuccessor = current.version < BUMPING_VERSION && at.level >= BUMPING_VERSION;
   if (hasSuccessor && !isCommit) return answer(ErrorCode.PRODUCER_FENCED);
+  // The commit came after a timeout. Kafka Streams recovers from this error, but not from INVALID_TXN_STATE (KAFKA-20785).
+  if (isCommit && current.phase === 'CompleteAbort') return answer(ErrorCode.PRODUCER_FENCED);
   return repeatOutcome(current, isCommit);
 }
 

@@ -14,7 +14,7 @@ const TABLE = [
   [5, 'Empty', 0, [INVALID, '7/6', FENCED, FENCED]],
   [5, 'Ongoing', 1, ['7/6', '7/6', FENCED, FENCED]],
   [5, 'CompleteCommit', 4, [INVALID, '7/6', '7/5', INVALID]],
-  [5, 'CompleteAbort', 5, [INVALID, '7/6', INVALID, '7/5']],
+  [5, 'CompleteAbort', 5, [INVALID, '7/6', FENCED, '7/5']],
 ] as const;
 
 for (const [version, phase, transactionStatus, expected] of TABLE) {

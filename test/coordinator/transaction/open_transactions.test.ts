@@ -104,8 +104,8 @@ test('after a time-out, a producer recovers at level 2, also with the next coord
     return [machine.end(producer, 'commit').error, shown(machine.init(producer))];
   });
   assert.deepEqual(outcomes, [
-    ['INVALID_TXN_STATE', 'PRODUCER_FENCED'],
-    ['INVALID_TXN_STATE', '100/1'],
+    ['PRODUCER_FENCED', 'PRODUCER_FENCED'],
+    ['PRODUCER_FENCED', '100/1'],
   ]);
 });
 
