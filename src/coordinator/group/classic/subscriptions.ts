@@ -34,9 +34,11 @@ export function subscribedTopics(group: Subscribers): ReadonlySet<string> | null
   return topics;
 }
 
-/** Returns the topics of one consumer, or null if its metadata is not in Kafka's format. */
+/** Returns the topics of one consumer, or null if its metadata is too large or not in Kafka's format. */
 export function topicsOf(member: ClassicMember, protocol: string | null): readonly string[] | null {
-  return codecOf(consumerProtocolSubscription).decode(bodyOf(member.metadataFor(protocol)), 0)?.topics ?? null;
+  const metadata = member.metadataFor(protocol);
+  if (metadata.length > METADATA_BYTES_MAX) return null;
+  return codecOf(consumerProtocolSubscription).decode(bodyOf(metadata), 0)?.topics ?? null;
 }
 
 /** Whether a subscribed topic has more partitions than its subscribers were given. False if the coordinator cannot tell. */
