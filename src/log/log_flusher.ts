@@ -236,7 +236,7 @@ export class LogFlusher {
     return file;
   }
 
-  /** The snapshot of a removed segment goes with the next segment. Opening it then would create an empty one. */
+  /** Skips a snapshot that was deleted together with the next segment. Opening it would create an empty file. */
   #remaining({ companions, isRemoved }: ClosedSegment): readonly string[] {
     return isRemoved ? companions.filter((path) => this.#disk.exists(path)) : companions;
   }
