@@ -45,8 +45,8 @@ export async function addVoter(
 }
 
 /**
- * Rejects if the node runs only as a broker. Brokers follow the quorum too, and the leader would accept one. Its vote would be
- * missing in every election, and a broker of Apache Kafka ends when it gets one.
+ * Rejects if the node runs only as a broker. A leader of Apache Kafka gives a vote to any broker, and one of Millrace to a
+ * broker that is still registered as a controller.
  */
 async function checkIsController(cluster: ClusterClient, nodeId: number): Promise<void> {
   const broker = (await registeredBrokers(cluster)).find((one) => one.nodeId === nodeId);

@@ -5,7 +5,7 @@ import { isSameReplica } from '../../consensus/replica_key.ts';
 import { isSameDescription, type QuorumVoter, type VoterEndpoint } from '../../consensus/voter.ts';
 import { NOT_LEADER } from '../../consensus/voter_changes.ts';
 import type { QuorumIdentity } from '../../consensus/wire/received_request.ts';
-import { KRAFT_VERSION } from '../../metadata/features.ts';
+import { KRAFT_VERSION, METADATA_VERSION_OF } from '../../metadata/features.ts';
 import type { Peers } from '../../client/peers.ts';
 import type { Clock } from '../../port/clock.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
@@ -69,6 +69,7 @@ export class VoterRequests {
     const { kraftVersion, log } = this.#metadata;
     // Without a connection the leader already knows that it must refuse these.
     if (kraftVersion === 0 || log.voters.some((voter) => voter.id === id)) return add(NO_VERSIONS);
+    if (this.#isOnlyBroker(id)) return answered(ONLY_BROKER);
     this.#ask(id, endpoint, answered, (versions) => {
       const isFitting = versions.minSupportedVersion <= kraftVersion && kraftVersion <= versions.maxSupportedVersion;
       if (isFitting) add(versions);
@@ -115,6 +116,13 @@ export class VoterRequests {
       this.#findCopy(voter.id, former, present, (rejection) => (rejection === null ? update() : answered(rejection)));
     };
     this.#ask(voter.id, present, answered, reached, UPDATE_MS_MAX);
+  }
+
+  /** A broker's vote would be missing in every election, and a broker of Apache Kafka ends when it gets one. */
+  #isOnlyBroker(id: number): boolean {
+    const { cluster, features } = this.#metadata.image;
+    const controllersRegister = features.metadataVersion >= METADATA_VERSION_OF.controllerRegistration;
+    return controllersRegister && cluster.brokers.has(id) && !cluster.controllers.has(id);
   }
 
   /** Refuses the new address if another process still answers at the former one. One process can have both. */
@@ -214,6 +222,12 @@ const UPDATE_MS_MAX = 500;
 const BUSY: VoterRejection = {
   errorCode: ErrorCode.REQUEST_TIMED_OUT,
   errorMessage: 'Try again later: another voter is being changed.',
+};
+/** Can be retried, because a broker that has just got the other role may be about to register. */
+const ONLY_BROKER: VoterRejection = {
+  errorCode: ErrorCode.REQUEST_TIMED_OUT,
+  errorMessage:
+    'The node has registered only as a broker, so it cannot vote. Check the id, or add controller to its process.roles.',
 };
 const COPY: VoterRejection = {
   errorCode: ErrorCode.DUPLICATE_VOTER,

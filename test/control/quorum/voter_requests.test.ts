@@ -7,6 +7,7 @@ import type { ClusterMetadata } from '../../../src/control/cluster_metadata.ts';
 import { VoterRequests } from '../../../src/control/quorum/voter_requests.ts';
 import type { PeerFailure } from '../../../src/client/peer_request.ts';
 import type { Peers } from '../../../src/client/peers.ts';
+import { METADATA_VERSION_OF } from '../../../src/metadata/features.ts';
 import { PROBE } from '../../../src/protocol/schema/millrace/20000_probe.ts';
 import { errorName } from '../../../src/protocol/errors.ts';
 import { voterOf } from '../../metadata/quorum_log_fixture.ts';
@@ -38,8 +39,15 @@ class Subject {
     leaderId = 1,
     versions = [0, 1] as readonly number[] | string | null,
     processes = [] as readonly object[],
+    brokers = [] as readonly number[],
+    controllers = [] as readonly number[],
+    metadataVersion = METADATA_VERSION_OF.controllerRegistration as number,
   } = {}) {
     const metadata = {
+      image: {
+        cluster: { brokers: new Set(brokers), controllers: new Set(controllers) },
+        features: { metadataVersion },
+      },
       leadership: { leaderId, epoch: 5, isLeader: leaderId === 1 },
       log: { voters: [voterOf(1), voterOf(2)] },
       kraftVersion,
@@ -104,6 +112,13 @@ test('a node that can be reached becomes a voter, with the levels that it suppor
   const voter = { ...voterOf(3), kraftVersions: { minSupportedVersion: 0, maxSupportedVersion: 2 } };
   const added = [{ kind: 'add', awaitsCommit: true, voter }];
   deepEqual(add({}, { versions: [0, 2] }), { error: 'NONE', text: '', changes: added });
+});
+
+test('a node that has registered only as a broker gets no vote', () => {
+  const { error, changes } = add({}, { brokers: [3] });
+  deepEqual([error, changes], ['REQUEST_TIMED_OUT', []]);
+  equal(add({}, { brokers: [3], controllers: [3] }).error, 'NONE');
+  equal(add({}, { brokers: [3], metadataVersion: METADATA_VERSION_OF.controllerRegistration - 1 }).error, 'NONE');
 });
 
 test('a voter gets no new address while another process answers as that voter at the old one', () => {
