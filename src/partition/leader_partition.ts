@@ -336,7 +336,7 @@ export class LeaderPartition implements IsrProposer {
   get #transactions(): LeaderTransactions {
     return (this.#transactionsIfAny ??= new LeaderTransactions(this.log.producers, this.#tools.guards, {
       inherited: (producerId) => this.#host.inherited(this, producerId),
-      mayHaveSuccessor: () => this.#followers.count > 0 && !this.#tools.replication.isMetadataFresh(),
+      refuseRetryIfStale: () => this.#followers.count > 0 && this.#tools.replication.refuseRetryIfStale(this.slot),
     }));
   }
 

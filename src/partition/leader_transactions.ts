@@ -9,8 +9,8 @@ import type { Guard, VerificationGuards } from './verification_guards.ts';
 interface Leader {
   /** See `LeaderHost.inherited`. */
   inherited(producerId: ProducerId): void;
-  /** Whether this leader may have been replaced without hearing of it. */
-  mayHaveSuccessor(): boolean;
+  /** Returns true, and tells the operator, if this leader may have been replaced without hearing of it. */
+  refuseRetryIfStale(): boolean;
 }
 
 /**
@@ -70,7 +70,7 @@ export class LeaderTransactions {
       if (this.#hasOriginalEnded(producerId)) return ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER;
       // Only a successor may have that marker. In version 2, the epoch tells the two transactions apart.
       const hasOwnEpoch = guard?.epoch === epoch && guard.addsPartitions;
-      if (!hasOwnEpoch && this.#leader.mayHaveSuccessor()) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
+      if (!hasOwnEpoch && this.#leader.refuseRetryIfStale()) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     }
     if (verdict !== ErrorCode.NONE || guard?.epoch !== epoch) return verdict;
     // The log lets an unknown producer begin anywhere. But a batch must not overtake one whose verification has failed.

@@ -7,8 +7,8 @@ export interface ReplicationHost {
   readonly lagMsMax: number;
   /** The monotonic clock. */
   nowMs(): number;
-  /** Whether this node has current metadata. Otherwise its leaders may have been replaced without hearing of it. */
-  isMetadataFresh(): boolean;
+  /** If this node lacks current metadata, logs that a transactional retry is refused, and returns true. */
+  refuseRetryIfStale(slot: number): boolean;
   /**
    * Whether the controller would accept a replica into an ISR: its broker is registered with this epoch, is neither fenced
    * nor shutting down, and its log directory is online. Epoch -1 stands for any registration, null for any directory.

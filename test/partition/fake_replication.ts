@@ -24,8 +24,8 @@ export class FakeReplication implements ReplicationHost {
     return epoch !== undefined && (brokerEpoch < 0 || brokerEpoch === epoch);
   }
 
-  isMetadataFresh(): boolean {
-    return true;
+  refuseRetryIfStale(): boolean {
+    return false;
   }
 
   forgetFollowers(): void {

@@ -1,3 +1,4 @@
+import type { Stalls } from '../../base/stalls.ts';
 import type { Uuid } from '../../base/uuid.ts';
 import { nodeCall, type ReceivedCall } from '../../calls/call_header.ts';
 import type { Executor } from '../../calls/executor.ts';
@@ -22,6 +23,7 @@ export interface ReplicationOptions {
   readonly clock: Clock;
   readonly cluster: ClusterImage;
   readonly isMetadataFresh: () => boolean;
+  readonly stalls: Pick<Stalls, 'reportRefusal'>;
   readonly table: Pick<PartitionTable, 'logNumberOf'>;
   readonly followers: FollowerTable;
   /** Returns the replica in this slot, if this shard has it. */
@@ -55,8 +57,12 @@ export class Replication implements ReplicationHost {
     return this.#options.clock.monotonicMs();
   }
 
-  isMetadataFresh(): boolean {
-    return this.#options.isMetadataFresh();
+  refuseRetryIfStale(slot: number): boolean {
+    const { isMetadataFresh, replicaAt, stalls } = this.#options;
+    if (isMetadataFresh()) return false;
+    const { topic, partition } = replicaAt(slot)!.identity;
+    stalls.reportRefusal('transactional retries', RETRY_WAITS, { topic, partition }, QUIET_MS);
+    return true;
   }
 
   isEligible(nodeId: number, brokerEpoch: number, directory: Uuid | null): boolean {
@@ -157,3 +163,7 @@ function errorOf(response: Decoded<typeof alterPartitionResponse>): number | nul
 
 const ALTER_PARTITION_VERSION = alterPartitionRequest.maxVersion;
 const CALL_AFTER_MS = 200;
+const RETRY_WAITS =
+  'a transactional producer that retries a batch waits because this broker has no current metadata and may no longer be the leader: check that it reaches an active controller, and that the disk of its metadata log works and has space';
+/** A producer that still waits retries within this time. */
+const QUIET_MS = 15_000;

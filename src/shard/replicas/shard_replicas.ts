@@ -69,6 +69,7 @@ export function buildReplicas(options: ReplicasOptions, host: ReplicasHost): Sha
     clock: ports.clock,
     cluster: image.cluster,
     isMetadataFresh: options.isMetadataFresh,
+    stalls: options.stalls,
     table: memory.table,
     followers: memory.followers,
     replicaAt: (slot) => partitions.bySlot(slot),

@@ -61,6 +61,7 @@ class Setup {
     },
     cluster: this.cluster,
     isMetadataFresh: () => true,
+    stalls: { reportRefusal: () => assert.fail() },
     table: { logNumberOf: (slot) => slot },
     followers: this.followers,
     replicaAt: (slot) => (slot === 3 ? this.replica : undefined),

@@ -139,6 +139,11 @@ for (const [protocol, replicas, expected] of [
     const request = scenario.producing(producer, 0, ['key', 'second']);
     scenario.must(request);
     assert.equal(scenario.errorFrom(FORMER, request), expected);
+    const logged = scenario.node(FORMER).log.lines.filter(({ message }) => message.includes('retries a batch'));
+    assert.deepEqual(
+      logged.map(({ fields }) => fields),
+      expected === NONE ? [] : [{ topic: TOPIC, partition: 0 }],
+    );
     scenario.recover();
     scenario.must(request);
     scenario.end(producer, true);
