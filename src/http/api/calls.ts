@@ -70,6 +70,8 @@ export class Calls {
       await checkLogin();
       const isChange = route.method !== 'GET' && route.changesNothing?.(input) !== true;
       if (isChange && config.http.api.mode === 'read-only') throw new HttpError(403, READ_ONLY);
+      // The request may have waited while this node was frozen, and a proxy may have repeated it elsewhere long ago.
+      if (isChange && (await caller.hasLeft())) throw new HttpError(400, ABANDONED);
       const { cluster: shared, giveBack } = this.#clients.borrow(isSecured ? { principal, address } : undefined);
       held.push(giveBack);
       // A change can wait long for the controller, and the user's other requests must not queue behind it.
@@ -164,4 +166,5 @@ const LOGGED_FIELDS = [
 ].flat();
 const SUBJECT_LENGTH_MAX = 1000;
 const READ_ONLY = 'this node changes nothing over HTTP, because millrace.http.api.mode is read-only';
+const ABANDONED = 'nothing was changed, because the client has ended its side of the connection; keep it open';
 const TOO_LATE = `the cluster has not answered within ${ANSWER_MS_MAX / 1000} s`;

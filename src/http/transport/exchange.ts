@@ -1,4 +1,5 @@
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
+import { setImmediate } from 'node:timers/promises';
 
 import type { ApiFailure } from '../../admin/shapes/session.ts';
 import type { Connection } from './connections.ts';
@@ -13,6 +14,8 @@ export interface Caller {
   readonly query: string;
   /** Reads the body, whose length the header Content-Length gives. Check that first. */
   body(): Promise<Uint8Array>;
+  /** Whether the client has ended its side of the connection, even if that has arrived together with the request. */
+  hasLeft(): Promise<boolean>;
   /** Calls back once, when the response is complete or the client has ended its side of the connection. */
   whenOver(listener: () => void): void;
   /** Calls back once, when the response no longer takes memory. A client that has ended its side can still delay that. */
@@ -78,6 +81,12 @@ function callerOf(incoming: IncomingMessage, outgoing: ServerResponse, connectio
       let length = 0;
       for await (const piece of incoming) length += (piece as Buffer).copy(bytes, length);
       return bytes;
+    },
+    async hasLeft() {
+      // Node finds the end only in its next poll of the socket, which comes between these two turns.
+      await setImmediate();
+      await setImmediate();
+      return socket.readableEnded || socket.destroyed;
     },
     whenOver: (listener) => (socket.readableEnded ? listener() : atFirstOf(['end', 'close'], listener)),
     whenSent: (listener) => atFirstOf(['close'], listener),

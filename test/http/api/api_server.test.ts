@@ -239,3 +239,17 @@ test('a change whose response is too large is not reported as rejected', async (
   const { statusOf } = await smallApi(t, '', { routes });
   deepEqual([await statusOf('GET /large'), await statusOf('POST /large', {}, {})], [400, 503]);
 });
+
+test('a change does not begin if its client has given up before the node reads it', async (t) => {
+  const respond = t.mock.fn(() => Promise.resolve({}));
+  const routes = (['PUT', 'DELETE'] as const).map((method) => route({ ...BARE, method, path: '/late', respond }));
+  const { url, statusOf } = await smallApi(t, '', { routes });
+  equal(await statusOf('DELETE /late'), 200);
+  for (const [method, body] of Object.entries({ PUT: '{}', DELETE: '' })) {
+    const socket = connect(Number(new URL(url).port), '127.0.0.1');
+    const headers = `Host: localhost\r\nContent-Type: application/json\r\nContent-Length: ${body.length}`;
+    socket.end(`${method} /api/v1/late HTTP/1.1\r\n${headers}\r\n\r\n${body}`);
+    match((await socket.toArray()).join(''), /400 .*nothing was changed/s);
+  }
+  equal(respond.mock.callCount(), 1);
+});
