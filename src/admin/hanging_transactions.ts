@@ -3,7 +3,7 @@ import type { MetadataResponse } from '../protocol/schema/03_metadata.ts';
 import { writeTxnMarkersRequest, writeTxnMarkersResponse } from '../protocol/schema/27_write_txn_markers.ts';
 import { describeProducersRequest, describeProducersResponse } from '../protocol/schema/61_describe_producers.ts';
 import { accepted, AdminError, orFailure } from './admin_error.ts';
-import { distinctNodes } from './brokers.ts';
+import { DESCRIBE_CLUSTER, distinctNodes } from './brokers.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { COORDINATOR_LOGS } from './coordinators.ts';
 import { batchesOf, wholePage } from './lists.ts';
@@ -76,7 +76,8 @@ export async function hangingAt(cluster: ClusterClient, start: TransactionStart)
     return found;
   };
   const found = await stillOpen();
-  const id = (await ownersOf(cluster, [found])).get(producerKey(found));
+  const mayAbort = await mayWriteMarkers(cluster, found.leader);
+  const id = (await ownersOf(cluster, [found], mayAbort)).get(producerKey(found));
   if (id !== undefined) {
     throw new AdminError(
       'conflict',
@@ -145,11 +146,15 @@ async function openIn(
 }
 
 /** Returns the transactional ids by `producerKey`. Rejects if a coordinator has not answered, or may have hidden an owner. */
-async function ownersOf(cluster: ClusterClient, open: readonly HangingTransaction[]): Promise<Map<string, string>> {
+async function ownersOf(
+  cluster: ClusterClient,
+  open: readonly HangingTransaction[],
+  mayAbort = false,
+): Promise<Map<string, string>> {
   if (open.length === 0) return new Map();
   const witnesses = [...new Set(open.map(({ leader }) => leader))];
   const before = await coordinators(cluster, witnesses);
-  const unready = await orFailure(checkReady(cluster, before ?? [], open));
+  const unready = await orFailure(checkReady(cluster, before ?? [], open, mayAbort));
   const { items, missing } = await reportedTransactions(cluster, [
     ...new Set(open.map(({ producerId }) => BigInt(producerId))),
   ]);
@@ -185,12 +190,15 @@ async function checkReady(
   cluster: ClusterClient,
   leaders: readonly (number | null)[],
   open: readonly HangingTransaction[],
+  mayAbort: boolean,
 ): Promise<void> {
   const names = [...new Set(open.map(({ topic }) => topic))];
   const checks = Array.from(new Set(leaders.filter((one) => one !== null)), async (nodeId) => {
     const { topics } = await cluster.metadataAt(nodeId, names);
     const hidesTopic = topics.some(({ errorCode }) => errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED);
-    if (!hidesTopic && (await mayDescribeAllIds(cluster, nodeId))) return;
+    // A coordinator reports that it hides an owner only to users who may write markers.
+    const hidesOwner = mayAbort && !(await mayWriteMarkers(cluster, nodeId));
+    if (!hidesTopic && !hidesOwner && (await mayDescribeAllIds(cluster, nodeId))) return;
     throw new AdminError(
       'denied',
       `broker ${nodeId} gives you fewer rights than the others, so it may have old ACLs; try again later`,
@@ -198,6 +206,11 @@ async function checkReady(
   });
   await Promise.all(checks);
   await checkLoaded(cluster, leaders);
+}
+
+async function mayWriteMarkers(cluster: ClusterClient, nodeId: number): Promise<boolean> {
+  const response = await cluster.ask(nodeId, DESCRIBE_CLUSTER, { includeClusterAuthorizedOperations: true });
+  return (response.clusterAuthorizedOperations & MARKER_RIGHTS) !== 0;
 }
 
 /** Rejects if the user cannot see who the coordinators are. One could then be missing unnoticed, or not know of its election. */
@@ -246,6 +259,8 @@ const producerKey = (one: Pick<HangingTransaction, 'topic' | 'partition' | 'prod
   `${partitionName(one)} ${one.producerId}`;
 const startKey = (one: TransactionStart): string => `${partitionName(one)} ${one.startOffset}`;
 
+/** The bits of Alter and ClusterAction among authorized operations (KIP-430). */
+const MARKER_RIGHTS = (1 << 7) | (1 << 9);
 const TRANSACTION_LOG = COORDINATOR_LOGS.transaction;
 const DESCRIBE_PRODUCERS = { request: describeProducersRequest, response: describeProducersResponse };
 const WRITE_MARKERS = { request: writeTxnMarkersRequest, response: writeTxnMarkersResponse };

@@ -6,6 +6,7 @@ import { checkLoaded } from '../../src/admin/transactions.ts';
 import { coordinatorPartition } from '../../src/protocol/coordinator_partition.ts';
 import { ErrorCode } from '../../src/protocol/errors.ts';
 import type { Message } from '../../src/protocol/schema_language.ts';
+import { Operation } from '../../src/security/authorizer/operations.ts';
 
 /**
  * Broker 1 leads `t-0` and lists the transactions in `known`, and broker 2 is down.
@@ -14,15 +15,23 @@ import type { Message } from '../../src/protocol/schema_language.ts';
  * @param errorCode the response to a question about a transactional id
  * @param ownView the coordinator in the metadata of the brokers 1 and 2
  * @param followerView the coordinator in the metadata of its follower, broker 3
+ * @param allowAlter the brokers at which the user may alter the cluster
  */
 function clusterOf(
   coordinator: number,
   starts = [5, 5],
   errorCode: number = ErrorCode.NOT_COORDINATOR,
-  { ownView = coordinator, known = [] as object[], followerView = coordinator, writes = [0, 0] } = {},
+  {
+    ownView = coordinator,
+    known = [] as object[],
+    followerView = coordinator,
+    writes = [0, 0],
+    allowAlter = [1, 3],
+  } = {},
 ): ClusterClient {
   const responses: Record<string, (nodeId: number) => object> = {
-    DescribeClusterRequest: () => ({
+    DescribeClusterRequest: (nodeId) => ({
+      clusterAuthorizedOperations: allowAlter.includes(nodeId) ? 1 << Operation.Alter : 0,
       brokers: [1, 2].map((brokerId) => ({ brokerId, host: 'host.example', port: 1, isFenced: brokerId === 2 })),
     }),
     MetadataRequest: (nodeId) => ({
@@ -129,7 +138,8 @@ test("nothing is aborted while a coordinator has not heard of the user's rights"
   const hidesIds = Object.assign(clusterOf(1, [5, 5], ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED), {
     askAny: () => ({ errorCode: 0, brokers: [{ brokerId: 1 }], transactionStates: [{ errorCode: 0 }] }),
   });
-  for (const cluster of [hidesTopic, hidesIds]) {
+  const hidesOwner = clusterOf(3, [5, 5], ErrorCode.NOT_COORDINATOR, { allowAlter: [1] });
+  for (const cluster of [hidesTopic, hidesIds, hidesOwner]) {
     await rejects(abortHanging(cluster, { topic: 't', partition: 0, startOffset: 5 }), /may have old ACLs/);
   }
 });
