@@ -19,9 +19,12 @@ export async function listAcls(cluster: ClusterClient): Promise<Page<Acl>> {
 }
 
 /** Returns the names of topics that have ACLs. A prefix ends with `*`. */
-export async function topicsWithAcls(cluster: ClusterClient): Promise<string[]> {
+export async function topicsWithAcls(cluster: ClusterClient, nodeId?: number): Promise<string[]> {
   const resourceTypeFilter = FIRST_CODE + RESOURCE_TYPES.indexOf('topic');
-  const response = await cluster.askAny(DESCRIBE_ACLS, { ...EVERY_ACL, resourceTypeFilter });
+  const body = { ...EVERY_ACL, resourceTypeFilter };
+  const response = await (nodeId === undefined
+    ? cluster.askAny(DESCRIBE_ACLS, body)
+    : cluster.ask(nodeId, DESCRIBE_ACLS, body));
   check(response, 'the ACLs');
   return response.resources.map(({ resourceName, patternType }) =>
     PATTERNS[patternType - FIRST_PATTERN] === 'prefixed' ? `${resourceName}*` : resourceName,

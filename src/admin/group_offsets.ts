@@ -8,7 +8,14 @@ import type { ClusterClient } from './cluster_client.ts';
 import { atCoordinator, changeAtCoordinator } from './coordinators.ts';
 import { stillInUse } from './groups.ts';
 import { epochsBefore } from './offset_epochs.ts';
-import { byTopic, checkedName, checkSameTopicsAt, comparePartitions, partitionName } from './partitions.ts';
+import {
+  byTopic,
+  checkedName,
+  checkSameTopicsAt,
+  comparePartitions,
+  mayHideTopics,
+  partitionName,
+} from './partitions.ts';
 import type { GroupOffsets } from './shapes/groups.ts';
 import type { TopicPartition } from './shapes/topics.ts';
 
@@ -48,6 +55,11 @@ export function committedOffsets(cluster: ClusterClient, id: string): Promise<Co
     if (offsets instanceof AdminError) throw offsets;
     return offsets.sort(comparePartitions);
   });
+}
+
+/** Whether `committedOffsets` may leave out topics. Ask this first, because the coordinator can hear of a new right in between. */
+export function mayHideOffsets(cluster: ClusterClient, id: string): Promise<boolean> {
+  return atCoordinator(cluster, 'group', id, (nodeId) => mayHideTopics(cluster, nodeId));
 }
 
 /** Commits exactly these offsets for a group without members. It creates the group if necessary. */

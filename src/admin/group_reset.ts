@@ -1,18 +1,19 @@
 import { AdminError } from './admin_error.ts';
 import type { ClusterClient } from './cluster_client.ts';
-import { committedOffsets } from './group_offsets.ts';
+import { committedOffsets, mayHideOffsets } from './group_offsets.ts';
 import { findGroup } from './groups.ts';
 import { epochEnds } from './offset_epochs.ts';
 import { offsetsAt } from './offsets.ts';
-import { chosenPartitions, comparePartitions, existingTopics, mayHideTopics, partitionName } from './partitions.ts';
+import { chosenPartitions, comparePartitions, existingTopics, partitionName } from './partitions.ts';
 import type { ResetPlan, ResetRequest } from './shapes/groups.ts';
 import type { TopicPartition } from './shapes/topics.ts';
 
 /** Works out the offsets of a reset, and changes nothing. `setOffsets` applies them. They are always within their logs. */
 export async function planReset(cluster: ClusterClient, { id, to, topics }: ResetRequest): Promise<ResetPlan> {
   const group = await findGroup(cluster, id);
-  const own = await committedOffsets(cluster, id);
   const sourceId = to.kind === 'group' ? to.id : id;
+  const isPartial = topics === undefined && (await mayHideOffsets(cluster, sourceId));
+  const own = await committedOffsets(cluster, id);
   const source = sourceId === id ? own : await committedOffsets(cluster, sourceId);
   // A partition that is left without an offset follows `auto.offset.reset`, which would skip the records of a replay.
   const takesWholeTopics = source.length > 0 && ['earliest', 'latest', 'time'].includes(to.kind);
@@ -69,7 +70,6 @@ export async function planReset(cluster: ClusterClient, { id, to, topics }: Rese
       note,
     };
   });
-  const isPartial = topics === undefined && (await mayHideTopics(cluster));
   const warnings = isPartial
     ? [`this leaves out any offsets of group ${sourceId} in topics that you may not describe`]
     : [];

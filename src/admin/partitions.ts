@@ -36,13 +36,19 @@ export async function existingTopics(
   return (topics as TopicMetadata[]).toSorted((one, other) => (one.name < other.name ? -1 : 1));
 }
 
-/** Whether lists of topics and offsets may be incomplete. They omit what the user may not describe, without an error. */
-export async function mayHideTopics(cluster: ClusterClient): Promise<boolean> {
-  const deniesAny = async (names: readonly string[]): Promise<boolean> =>
-    (await cluster.metadata(names)).topics.some(({ errorCode }) => errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+/**
+ * Whether lists of topics and offsets may be incomplete. They omit what the user may not describe, without an error.
+ *
+ * @param nodeId the broker that makes the list, whose ACLs may be older than those of the others
+ */
+export async function mayHideTopics(cluster: ClusterClient, nodeId?: number): Promise<boolean> {
+  const deniesAny = async (names: readonly string[]): Promise<boolean> => {
+    const { topics } = await (nodeId === undefined ? cluster.metadata(names) : cluster.metadataAt(nodeId, names));
+    return topics.some(({ errorCode }) => errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+  };
   if (await deniesAny(['*'])) return true;
   // An ACL for a name or a prefix can hide topics even from a user who may describe `*`.
-  const named = await orFailure(topicsWithAcls(cluster));
+  const named = await orFailure(topicsWithAcls(cluster, nodeId));
   if (named instanceof AdminError && named.kind === 'unavailable') throw named;
   if (named instanceof AdminError) return named.kind !== 'unsupported';
   // `?` stands for the topics without ACLs, because an ACL with the prefix `*` allows `*` but no real topic.

@@ -3,10 +3,11 @@ import { test } from 'node:test';
 import { ClusterClient } from '../../src/admin/cluster_client.ts';
 import { planReset } from '../../src/admin/group_reset.ts';
 import type { ResetRequest } from '../../src/admin/shapes/groups.ts';
+import { ErrorCode } from '../../src/protocol/errors.ts';
 import type { Message } from '../../src/protocol/schema_language.ts';
 
-/** Plans a reset in a log from 0 to 400, in which the committed epoch ends at 100. */
-async function plannedOffset(to: ResetRequest['to'], committed: bigint, leaderEpoch: number): Promise<number> {
+/** Returns a cluster with a log from 0 to 400, in which the committed epoch ends at 100. */
+function clusterOf(committed: bigint, leaderEpoch: number): ClusterClient {
   const response = (fields: object) => ({
     topics: [
       {
@@ -21,6 +22,8 @@ async function plannedOffset(to: ResetRequest['to'], committed: bigint, leaderEp
   const bounds = [0, 400];
   const responses: Record<string, () => object> = {
     OffsetFetchRequest: () => ({ groups: ['g', 'other'].map((groupId) => ({ groupId, ...offsets })) }),
+    MetadataRequest: () => response({ leaderId: 1, replicaNodes: [1], isrNodes: [1] }),
+    DescribeAclsRequest: () => ({ errorCode: 0, resources: [] }),
     ListOffsetsRequest: () => response({ offset: bounds.shift(), timestamp: -1 }),
     OffsetForLeaderEpochRequest: () => response({ endOffset: 100 }),
   };
@@ -34,8 +37,11 @@ async function plannedOffset(to: ResetRequest['to'], committed: bigint, leaderEp
     ask: (_: number, { request }: { request: Message }) =>
       Promise.resolve(responses[request.name]?.() ?? { groups: [] }),
   };
-  const cluster = Object.setPrototypeOf(parts, ClusterClient.prototype) as ClusterClient;
-  return (await planReset(cluster, { id: 'g', to })).offsets[0]!.offset;
+  return Object.setPrototypeOf(parts, ClusterClient.prototype) as ClusterClient;
+}
+
+async function plannedOffset(to: ResetRequest['to'], committed: bigint, leaderEpoch: number): Promise<number> {
+  return (await planReset(clusterOf(committed, leaderEpoch), { id: 'g', to })).offsets[0]!.offset;
 }
 
 test('a copy or a shift does not skip the records that have replaced those which the group has read', async () => {
@@ -47,4 +53,13 @@ test('a copy or a shift does not skip the records that have replaced those which
     plannedOffset(copy, 150n, -1),
   ]);
   deepEqual(planned, [100, 99, 50, 150]);
+});
+
+test('a plan warns if only the coordinator hides topics from the user', async () => {
+  const request = { id: 'g', to: { kind: 'earliest' } } as const;
+  const metadataAt = () => ({ topics: [{ errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, partitions: [] }] });
+  deepEqual((await planReset(clusterOf(5n, -1), request)).warnings, []);
+  deepEqual((await planReset(Object.assign(clusterOf(5n, -1), { metadataAt }), request)).warnings, [
+    'this leaves out any offsets of group g in topics that you may not describe',
+  ]);
 });

@@ -1,10 +1,10 @@
 import type { Command } from 'commander';
 import { AdminError } from '../../admin/admin_error.ts';
 import type { ClusterClient } from '../../admin/cluster_client.ts';
-import { committedOffsets, deleteOffsets, setOffsets } from '../../admin/group_offsets.ts';
+import { committedOffsets, deleteOffsets, mayHideOffsets, setOffsets } from '../../admin/group_offsets.ts';
 import { partitionsOfChoices, planReset } from '../../admin/group_reset.ts';
 import { deleteGroup, existingGroup, stillInUse } from '../../admin/groups.ts';
-import { mayHideTopics, partitionName } from '../../admin/partitions.ts';
+import { partitionName } from '../../admin/partitions.ts';
 import type { ResetPlan, ResetRequest } from '../../admin/shapes/groups.ts';
 import { countText } from '../../base/figures.ts';
 import { visibleText } from '../../base/visible_text.ts';
@@ -88,16 +88,18 @@ export function addDelete(noun: Command, context: CommandContext): void {
         return deleteChosenOffsets(cluster, session, ids[0]!, options.topic);
       }
       let effect = '';
+      let isPartial = false;
       for (const id of ids) {
         const { type, members } = await existingGroup(cluster, id);
         if (members.length > 0) throw stillInUse(id);
+        isPartial ||= await mayHideOffsets(cluster, id);
         if (type === 'share') {
           effect += `Group ${visibleText(id)} is a share group, whose offsets this command cannot show.\n`;
           continue;
         }
         effect += `Group ${visibleText(id)} has ${countText((await committedOffsets(cluster, id)).length, 'offset')}.\n`;
       }
-      if (await mayHideTopics(cluster)) effect += 'Any offsets in topics that you may not describe are deleted too.\n';
+      if (isPartial) effect += 'Any offsets in topics that you may not describe are deleted too.\n';
       await session.confirm(`Delete ${countText(ids.length, 'group')} with all offsets?`, effect);
       for (const id of ids) {
         session.print({ facts: await deleteGroup(cluster, id), text: `Deleted group ${visibleText(id)}.\n` });
