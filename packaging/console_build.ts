@@ -34,13 +34,19 @@ const assets: Plugin = {
   },
 };
 
+/** uPlot throws while it loads if `navigator.language` is no language tag, such as `C` in WebKit on Linux. */
+const defaultLocale: Plugin = {
+  name: 'default locale',
+  transform: (code, id) => (id.endsWith('uPlot.esm.js') ? code.replace('nav.language', 'undefined') : null),
+};
+
 export function consoleBuild(record: Plugin): RolldownOptions {
   return {
     input: 'src/console/main.tsx',
     platform: 'browser',
     tsconfig: 'src/console/tsconfig.json',
     transform: { target: 'es2023' },
-    plugins: [assets, record],
+    plugins: [assets, defaultLocale, record],
     output: { dir: 'dist', entryFileNames: 'console/console.js', minify: true, comments: false },
   };
 }

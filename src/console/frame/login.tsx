@@ -4,8 +4,8 @@ import { useLayoutEffect, useState } from 'preact/hooks';
 import type { SessionLogin, SessionState } from '../../admin/shapes/session.ts';
 import { Choice, Field, useForm } from '../parts/fields.tsx';
 import { Notice, Refusal } from '../parts/layout.tsx';
-import { keepSessionKey, send } from '../state/api.ts';
-import { stored } from '../state/stored.ts';
+import { get, keepSessionKey, send } from '../state/api.ts';
+import { store, stored } from '../state/stored.ts';
 
 /** All that is shown before a login. */
 export function Gate({ children }: { children: Children }): VNode {
@@ -25,6 +25,8 @@ export function Login({ methods }: Pick<SessionState, 'methods'>): VNode {
   const [failure, setFailure] = useState('');
   // A logout removes the key.
   const [hasEnded] = useState(Boolean(stored('session')));
+  // Behind a load balancer, another node may still know the session. It must not come back after its user has left.
+  useLayoutEffect(() => store('session', ''), []);
   useLayoutEffect(() => document.querySelector('input')?.focus(), []);
   function submit(event: Event): void {
     event.preventDefault();
@@ -33,10 +35,7 @@ export function Login({ methods }: Pick<SessionState, 'methods'>): VNode {
       method === 'token'
         ? { token: token.trim().replace(/^(?:Authorization:\s*)?Bearer\s+/i, '') }
         : { user, password };
-    send<{ sessionKey: string }>('POST', '/session', login).then(
-      ({ sessionKey }) => keepSessionKey(sessionKey),
-      (error: Error) => setFailure(error.message),
-    );
+    logIn(login).catch((error: Error) => setFailure(error.message));
   }
   if (methods.length === 0) {
     return (
@@ -50,7 +49,8 @@ export function Login({ methods }: Pick<SessionState, 'methods'>): VNode {
     <form class="stack" onSubmit={submit}>
       {hasEnded && (
         <Notice tone="warn">
-          Your session has ended. It has expired, your password has changed, or the node has restarted.
+          Your session has ended. It has expired, your password has changed, the node has restarted, or a load balancer
+          has chosen another node.
         </Notice>
       )}
       <p class="muted">Log in as a user of this cluster. Its ACLs decide what you may see and do.</p>
@@ -66,5 +66,14 @@ export function Login({ methods }: Pick<SessionState, 'methods'>): VNode {
       <Refusal message={failure} />
       <button class="primary">Log in</button>
     </form>
+  );
+}
+
+async function logIn(login: SessionLogin): Promise<void> {
+  keepSessionKey((await send<{ sessionKey: string }>('POST', '/session', login)).sessionKey);
+  if ((await get<SessionState>('/session')).principal !== null) return;
+  store('session', '');
+  throw new Error(
+    'The login was right, but its session is lost. Allow cookies, and let a load balancer keep a browser on one node',
   );
 }

@@ -36,7 +36,12 @@ export function remove<Data>(path: string, parameters: Parameters = {}): Promise
 }
 
 export function topicPath(name: string): string {
-  return `/topics/${encodeURIComponent(name)}`;
+  return `/topics/${pathSegment(name)}`;
+}
+
+/** Encodes a name for a path. No valid name has a slash, and nginx would decode `%2F`, so that `a/../b` became `b`. */
+export function pathSegment(name: string): string {
+  return encodeURIComponent(name.replaceAll('/', '%2F'));
 }
 
 /** Yields the events of a stream. Throws its failure, and also if it breaks off. */

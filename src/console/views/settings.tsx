@@ -8,7 +8,7 @@ import { Choice, Field, useForm } from '../parts/fields.tsx';
 import { Badge, Empty } from '../parts/layout.tsx';
 import { type Column, LocalList } from '../parts/table.tsx';
 import { bytes, duration, Name, UNKNOWN } from '../parts/text.tsx';
-import { send } from '../state/api.ts';
+import { pathSegment, send } from '../state/api.ts';
 
 interface Owner {
   readonly noun: 'topic' | 'group' | 'broker';
@@ -64,7 +64,7 @@ function EditSetting({ entry, noun, owner }: Owner & { entry: ConfigEntry }): VN
   const all = noun === 'broker' && scope === 'cluster';
   const isSet = action === 'set';
   const change: ConfigChange = isSet ? { set: { [name]: value } } : { unset: [name] };
-  const path = all ? '/cluster/configs' : `/${noun}s/${encodeURIComponent(owner)}/configs`;
+  const path = all ? '/cluster/configs' : `/${noun}s/${pathSegment(owner)}/configs`;
   const mayDelete = /retention|cleanup\.policy/.test(name);
   return (
     <Change

@@ -59,6 +59,17 @@ describe('the console of a cluster', { skip }, () => {
     await ui.finish('Close');
   }
 
+  test('says why a right login has no effect, also in a browser without a valid language', async () => {
+    await using other = await ConsolePage.open(cluster.nodes[0].httpUrl!);
+    await other.page.addInitScript(`Object.defineProperty(navigator, 'language', { value: 'C' })`);
+    await other.page.route('**/session', (route) =>
+      route.request().method() === 'POST' ? route.fulfill({ json: { sessionKey: 'elsewhere' } }) : route.continue(),
+    );
+    await other.visit('topics');
+    await other.logIn('admin', 'admin-secret');
+    await other.see('keep a browser on one node');
+  });
+
   test('a link leads through the login, which outlasts a reload', async () => {
     await ui.visit('topics');
     await ui.logIn('admin', 'wrong');
@@ -68,6 +79,11 @@ describe('the console of a cluster', { skip }, () => {
     await ui.see('No topics to show');
     await ui.page.reload();
     await ui.see('User:admin on node 1');
+  });
+
+  test('a slash in a link stays encoded, even if a proxy decodes the path', async () => {
+    await ui.visit('topic?name=a/../b', '"a%2F..%2Fb" cannot be the name of a topic');
+    await ui.visit('topics');
   });
 
   test('creates and edits a topic, and keeps every digit of a setting', async () => {
@@ -350,8 +366,12 @@ describe('the console of a cluster', { skip }, () => {
     await ui.visit('topic?name=orders&order=live', 'TOPIC_AUTHORIZATION_FAILED');
     await ui.visit('groups', 'No groups to show');
     await ui.visit('threads', 'Ask an administrator');
+    const cookies = await ui.page.context().cookies();
     await ui.page.context().clearCookies();
     await ui.visit('topics', 'Your session has ended');
+    // The session stays ended, even if the node would accept it again.
+    await ui.page.context().addCookies(cookies);
+    await ui.page.reload();
     await ui.logIn('admin', 'admin-secret');
   });
 

@@ -6,6 +6,7 @@ import { Badge, Empty, Figures, Load, Tabs, View } from '../../parts/layout.tsx'
 import { Loaded } from '../../parts/loaded.tsx';
 import { type Column, figure, LocalList } from '../../parts/table.tsx';
 import { BrokerLink, bytes, count, Name, UNKNOWN } from '../../parts/text.tsx';
+import { pathSegment } from '../../state/api.ts';
 import { linkTo, usePlace } from '../../state/place.ts';
 import { useQuery } from '../../state/query.ts';
 import { Settings } from '../settings.tsx';
@@ -13,7 +14,7 @@ import { Drain } from './moves.tsx';
 
 export function Broker(): VNode {
   const { id = '' } = usePlace().parameters;
-  const query = useQuery<BrokerDescription>(`/brokers/${encodeURIComponent(id)}`, {}, { pauseMs: 5000 });
+  const query = useQuery<BrokerDescription>(`/brokers/${pathSegment(id)}`, {}, { pauseMs: 5000 });
   const actions = query.data && (
     <>
       <a class="button" href={linkTo('threads', { node: id })}>
