@@ -71,12 +71,17 @@ export class MixedGroups {
     const translated = this.#check(group, request, client);
     if (typeof translated === 'number') return reject(translated);
     const { member, owned } = translated;
+    // A removed member must learn that it has lost its partitions, or it would commit its old work in a new epoch.
+    const wasRemoved = sentId !== '' && owned.size > 0 && group.members.get(sentId) === undefined;
+    if (wasRemoved) return reject(ErrorCode.UNKNOWN_MEMBER_ID);
     const claim = { memberId, memberEpoch: MemberEpoch.joining, instanceId: member.instanceId };
     // A classic member cannot say that it is away, so it takes its former place without that.
     const mayOust = true;
     const refusal = members.admit(group, claim, null, client, mayOust);
     if (refusal !== null) return reject(refusal.errorCode);
-    if (request.memberId === '' && member.instanceId === null && client.apiVersion >= MEMBER_ID_REQUIRED_FROM) {
+    // A client that still lists partitions joins at once. Its second request would look like that of a removed member.
+    const needsId = sentId === '' && member.instanceId === null && owned.size === 0;
+    if (needsId && client.apiVersion >= MEMBER_ID_REQUIRED_FROM) {
       return answer(joinRejection(ErrorCode.MEMBER_ID_REQUIRED, memberId));
     }
     const failure = consumers.step(group, memberId, member, [...owned], true, client);

@@ -70,6 +70,15 @@ test('a silent member is removed after its own session timeout', () => {
   deepEqual(modern.owned, ALL);
 });
 
+test('a removed member that joins with its partitions is unknown, but can join without its id', () => {
+  const { groups, classic, modern } = mixedGroup();
+  groups.pass(10_000);
+  settle(modern);
+  equal(classic.join().answer!.errorCode, UNKNOWN_MEMBER_ID);
+  classic.id = '';
+  settle(classic, modern);
+});
+
 for (const [requests, omission] of ['join', 'sync', 'revoke', 'sync again', 'do anything'].entries()) {
   const stays = requests === 4;
   test(
