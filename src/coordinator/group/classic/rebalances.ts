@@ -122,12 +122,12 @@ export class Rebalances {
     member.session.set(this.#options.clock.monotonicMs() + member.sessionTimeoutMs);
   }
 
-  /** Stops a group whose id another group has taken. Members that wait get the error, and no timeout runs any more. */
-  suspend(group: ClassicGroup, errorCode: ErrorCode): void {
+  /** Stops a group whose id another group has taken. Members that wait get these errors, and no timeout runs any more. */
+  suspend(group: ClassicGroup, joinError: ErrorCode, syncError = joinError): void {
     for (const id of group.promisedIds.keys()) group.forgetPromisedId(id);
     for (const member of group.members.values()) {
-      group.respondToJoin(member, joinRejection(errorCode, member.id));
-      member.respondToSync(syncRejection(errorCode));
+      group.respondToJoin(member, joinRejection(joinError, member.id));
+      member.respondToSync(syncRejection(syncError));
       member.session.clear();
     }
     // An assignment that is being stored must not take effect.

@@ -206,7 +206,8 @@ export class Conversions {
       else if (isSuspended && groups.has(group)) rebalances.resume(group);
     });
     isSuspended = failure === null;
-    if (isSuspended) rebalances.suspend(group, ErrorCode.REBALANCE_IN_PROGRESS);
+    // For aiokafka, REBALANCE_IN_PROGRESS is fatal in a join.
+    if (isSuspended) rebalances.suspend(group, ErrorCode.NOT_COORDINATOR, ErrorCode.REBALANCE_IN_PROGRESS);
     return failure;
   }
 

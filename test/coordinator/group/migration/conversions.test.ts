@@ -173,7 +173,7 @@ suite('an upgrade', () => {
     groups.pass(1000);
     match(groups.stalled, /until all its members have joined/);
     modern.poll();
-    deepEqual([joining.answer!.errorCode, groups.stalled], [REBALANCE_IN_PROGRESS, '']);
+    deepEqual([joining.answer!.errorCode, groups.stalled], [ErrorCode.NOT_COORDINATOR, '']);
     settle(second, modern, classic);
   });
 
