@@ -49,9 +49,11 @@ export async function findHanging(
   const orphans = old.filter((one) => !owners.has(producerKey(one)));
   // A transaction that has ended between the two questions has no owner either.
   const [names, suspects] = [new Set(orphans.map(partitionName)), new Set(orphans.map(startKey))];
+  // The leaders may have changed too, and a former one still answers, from a log that can lack the marker.
+  const { topics } = await cluster.metadata([...new Set(orphans.map((one) => one.topic))]);
   const again = await openIn(
     cluster,
-    searched.filter((one) => names.has(partitionName(one))),
+    topics.flatMap(partitionsOf).filter((one) => names.has(partitionName(one))),
   );
   return wholePage(
     again.open.filter((one) => suspects.has(startKey(one))),

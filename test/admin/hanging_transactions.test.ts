@@ -188,3 +188,17 @@ test('a transaction that ends during the search does not hang', async () => {
     /no open transaction/,
   );
 });
+
+test('a transaction does not hang if only a former leader lacks its marker', async () => {
+  const [former, present] = [clusterOf(1), clusterOf(1, [-1])];
+  const leaders = [1, 3];
+  const cluster = Object.assign(clusterOf(1), {
+    ask: (...request: Parameters<ClusterClient['ask']>) => (request[0] === 1 ? former : present).ask(...request),
+    async metadata(names: string[]) {
+      const response = await former.metadata(names);
+      if (names[0] === 't') Object.assign(response.topics[0]!.partitions[0]!, { leaderId: leaders.shift() });
+      return response;
+    },
+  });
+  equal((await findHanging(cluster, { topic: 't' })).total, 0);
+});
