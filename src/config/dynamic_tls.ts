@@ -50,10 +50,16 @@ export function dynamicTlsProblem(
   after: DynamicConfigs,
   network: Pick<Network, 'checkTls'>,
 ): string | null {
-  const fixed = [...after.node].find(([name, text]) => before.node.get(name) !== text && needsStartFile(config, name));
-  if (fixed !== undefined) return `${fixed[0]} cannot change at run time; change the start file and restart the node`;
+  const changed = [...after.node.keys()].filter((name) => before.node.get(name) !== after.node.get(name));
+  const fixed = changed.find((name) => needsStartFile(config, name));
+  if (fixed !== undefined) return `${fixed} cannot change at run time; change the start file and restart the node`;
   const { toBrokers, toControllers } = config.links;
   for (const written of tlsOfNode(config)) {
+    const names = namesInForce(written, after.node);
+    for (const name of changed) {
+      const winner = names.get(readListenerKey(name)?.normalisedName ?? '') ?? name;
+      if (winner !== name) return `${name} would have no effect, because ${winner} is set; change that config instead`;
+    }
     const textOf = ({ node }: DynamicConfigs): string => JSON.stringify([...changesOf(written, node)]);
     if (textOf(before) === textOf(after)) continue;
     const next = withDynamicTls(written, after.node);
@@ -99,10 +105,23 @@ function changesOf(written: ListenerTls, configs: ReadonlyMap<string, string>): 
   // Only this key can be changed without the prefix of a listener.
   const clientAuth = configs.get('ssl.client.auth');
   if (clientAuth !== undefined && written.inheritsClientAuth) changes.set('ssl.client.auth', clientAuth);
-  for (const [name, text] of configs) {
-    const key = readListenerKey(name);
-    if (key?.listener !== written.listener.toLowerCase() || key.base.updateMode === 'read-only') continue;
-    if (key.normalisedName.startsWith(`listener.name.${key.listener}.ssl.`)) changes.set(key.base.name, text);
+  for (const name of namesInForce(written, configs).values()) {
+    changes.set(readListenerKey(name)!.base.name, configs.get(name)!);
   }
   return changes;
+}
+
+/**
+ * Returns the stored names of a listener's `ssl.*` configs, by their normalised names. If a config is stored in several
+ * spellings, the one in lower case wins, because Apache Kafka reads no other.
+ */
+function namesInForce(written: ListenerTls, configs: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
+  const names = new Map<string, string>();
+  // Lower case sorts last.
+  for (const name of [...configs.keys()].sort()) {
+    const key = readListenerKey(name);
+    if (key?.listener !== written.listener.toLowerCase() || key.base.updateMode === 'read-only') continue;
+    if (key.normalisedName.startsWith(`listener.name.${key.listener}.ssl.`)) names.set(key.normalisedName, name);
+  }
+  return names;
 }

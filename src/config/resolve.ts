@@ -15,6 +15,8 @@ import { shownUrl } from './oauth_endpoint.ts';
 import { DEFAULT_ORIGIN, type ConfigEntry } from './origin.ts';
 import { Findings, shownText } from './problems.ts';
 import { BrokenProperties, readProperties } from './properties.ts';
+import { MECHANISM_CLASSES } from './sasl_classes.ts';
+import { KNOWN_MECHANISMS } from './sasl_config.ts';
 import { substituteSecrets, type SecretProvider, type SecretSource } from './secrets.ts';
 import { readSecretProviders } from './secret_providers.ts';
 import { addSecureConfigs } from './secure_option.ts';
@@ -81,7 +83,8 @@ export function resolveConfig(sources: ConfigSources): ResolvedConfig {
     } else if (ofListener !== null) {
       const setting = readSetting({ ...ofListener.base, name: entry.name }, entry, findings);
       if (setting !== null) listenerSettings.set(ofListener.normalisedName, setting);
-      if (!ofListener.hasEffect) withoutEffect.add(entry.name);
+      if (ofListener.hasEffect) warnOfUnknownMechanism(entry, ofListener.base, findings);
+      else withoutEffect.add(entry.name);
     } else if (pluginNames.test(entry.name)) {
       if (!entry.name.startsWith('config.providers.')) withoutEffect.add(entry.name);
     } else {
@@ -145,7 +148,12 @@ function mergeLayers(sources: ConfigSources, findings: Findings): ReadonlyMap<st
   const providers = readSecretProviders([...lines, ...ofImage], findings);
   const withSecrets = (entry: ConfigEntry): ConfigEntry | [] =>
     putSecretsIn(entry, providers, sources.secrets, findings) ?? [];
-  for (const entry of lines.flatMap(withSecrets)) merged.set(entry.name, entry);
+  const put = (entry: ConfigEntry): void => {
+    // A listener's name may be in either case, and the last spelling in the map wins.
+    if (readListenerKey(entry.name) !== null) merged.delete(entry.name);
+    merged.set(entry.name, entry);
+  };
+  for (const entry of lines.flatMap(withSecrets)) put(entry);
   const variables = root === null ? entries : ofImage.flatMap(withSecrets);
   if (ignored.length > 0) {
     findings.warnings.push(`these variables only affect Apache Kafka's scripts and are ignored: ${ignored.join(', ')}`);
@@ -153,9 +161,9 @@ function mergeLayers(sources: ConfigSources, findings: Findings): ReadonlyMap<st
   // The variables come in the order of their names, so `…_LOCATION` overrides `…_FILENAME`, and `…_PASSWORD` `…_CREDENTIALS`.
   for (const entry of variables.map((one) => withSecretsOfImage(one, sources.secrets, root ?? ''))) {
     if (typeof entry === 'string') findings.warnings.push(entry);
-    else merged.set(entry.name, entry);
+    else put(entry);
   }
-  for (const entry of sources.commandLine) merged.set(entry.name, entry);
+  for (const entry of sources.commandLine) put(entry);
   if (root !== null) addImageDirectory(root, sources.secrets, merged);
   addDefaultListeners(root === null ? sources : addImageListeners(sources, merged), merged, findings);
   addSecureConfigs(merged, sources.environment['KAFKA_OPTS'], findings);
@@ -225,6 +233,13 @@ function readSetting(key: ConfigKey, entry: ConfigEntry, findings: Findings): St
     `${entry.name} = ${shownText(entry.text, isSecret)} (${entry.origin.place}) ${value.requirement}`,
   );
   return null;
+}
+
+/** @param base the key behind `listener.name.<listener>.`, or behind `listener.name.<listener>.<mechanism>.` */
+function warnOfUnknownMechanism({ name, origin }: ConfigEntry, base: ConfigKey, findings: Findings): void {
+  const mechanism = name.slice(0, -base.name.length).split('.')[3]!;
+  if (mechanism === '' || MECHANISM_CLASSES.has(mechanism.toUpperCase())) return;
+  findings.warnings.push(`${name} (${origin.place}) has no effect, because ${mechanism} is not ${KNOWN_MECHANISMS}`);
 }
 
 function warnUnknown(entry: ConfigEntry, search: NameSearch, findings: Findings): void {

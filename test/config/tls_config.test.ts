@@ -170,3 +170,28 @@ test('stored configs that are switched off neither apply nor hold up their own r
   const checkTls = (_: unknown, replaced?: TlsReplacement) => (replaced!.settings === tls ? null : 'other stores');
   assert.equal(dynamicTlsProblem(config, stored, dynamic({}), { checkTls }), null);
 });
+
+const [LOWER, UPPER] = ['listener.name.a.ssl.client.auth', 'listener.name.A.ssl.client.auth'];
+
+test('of two stored spellings the one in lower case applies, and the other can only be removed', () => {
+  const config = resolveNode(FILE);
+  const network = { checkTls: () => null };
+  const lower = dynamic({ [LOWER]: 'required' });
+  const both = dynamic({ [LOWER]: 'required', [UPPER]: 'none' });
+  assert.equal(new DynamicConfig(config).effective(both).config.listeners[0]!.tls!.clientAuth, 'required');
+  assert.match(dynamicTlsProblem(config, lower, both, network)!, /would have no effect/);
+  assert.equal(dynamicTlsProblem(config, both, lower, network), null);
+  assert.equal(dynamicTlsProblem(config, dynamic({ [UPPER]: 'none' }), both, network), null);
+});
+
+test("at the start, the last value of a listener's key wins over all its spellings", () => {
+  const config = resolveNode(`${FILE}${LOWER}=none\n${UPPER}=none\n${LOWER}=required`);
+  assert.equal(config.listeners[0]!.tls!.clientAuth, 'required');
+});
+
+test('a key behind a mistyped mechanism is warned of', () => {
+  const warnings = (prefix: string) =>
+    resolveFile(`${FILE}listener.name.${prefix}.connections.max.reauth.ms=5`).warnings.join();
+  assert.match(warnings('b.scram_sha_512'), /no effect, because scram_sha_512 is not one of/);
+  for (const prefix of ['b', 'b.plain', 'b.SCRAM-SHA-512']) assert.doesNotMatch(warnings(prefix), /no effect/);
+});
