@@ -19,6 +19,13 @@ export function aclWarnings({ principal, operation, resourceType, resourceName, 
     warnings.push(`"${principal}" matches no user; write the type as User`);
   } else if (/^(?!\s*User:).*[:=]/.test(principal)) {
     warnings.push(`"${principal}" matches no user; put User: in front of it`);
+  } else if (/^[^=]*[,;]|[,;]\s*User:/.test(principal)) {
+    warnings.push(`"${principal}" counts as one name; each user needs its own ACL`);
+  } else if (/[^\\], +[A-Z]+ ?=|^User:[A-Z]+ =/.test(principal)) {
+    warnings.push(`"${principal}" matches no certificate; leave out the spaces around , and =, as in CN=a,O=b`);
+  }
+  if (resourceType === 'user' && !/^User:|^\*$/.test(resourceName)) {
+    warnings.push(`"${resourceName}" matches no owner of tokens; put User: in front of it`);
   }
   if (/^(?:User:)?\s|\s$/.test(principal)) warnings.push(`the space in "${principal}" counts as a part of the name`);
   if (principal.includes('*') && !/^[^:]+:\*$/.test(principal)) {

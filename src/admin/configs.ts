@@ -1,3 +1,4 @@
+import { readListenerKey } from '../config/listener_keys.ts';
 import { configSuggestion, nearestName } from '../config/nearest.ts';
 import { STORED_REPLICAS_KEY } from '../config/replica_defaults.ts';
 import { ErrorCode } from '../protocol/errors.ts';
@@ -56,7 +57,10 @@ export async function alterConfigs(
   const names = new Set(before.map(({ name }) => name));
   // Brokers list this default only while it is set.
   if ('nodeId' in owner) names.add(STORED_REPLICAS_KEY);
-  const unknown = [...set, ...unset].filter((name) => !names.has(name) && !UNLISTED.test(name));
+  // A listener's config is listed once it is set, and can be unset only in that spelling.
+  const unknown = [...set.filter((name) => readListenerKey(name) === null), ...unset].filter(
+    (name) => !names.has(name) && !UNLISTED.test(name),
+  );
   const warnings = unknown.slice(0, WARNINGS_MAX).map((name) => {
     const nearest = nearestName(name, names);
     return `the broker lists no config ${name}, so this may have no effect${configSuggestion(name, nearest)}`;
@@ -141,4 +145,4 @@ const [SET, DELETE] = [0, 1];
 const A_NAME = 'the name of a config';
 const WARNINGS_MAX = 10;
 /** Configs that a broker may list only while they are set. */
-const UNLISTED = /^listener\.name\.|^replica\.alter\.log\.dirs\.io\.|\.throttled\.rate$/;
+const UNLISTED = /^replica\.alter\.log\.dirs\.io\.|\.throttled\.rate$/;

@@ -29,6 +29,11 @@ test('warns of ACLs that do not cover what they seem to', () => {
     match(warningsWith({ principal }).join(), /put User:/);
     deepEqual(warningsWith({ principal: `User:${principal}` }), []);
   }
+  for (const principal of ['User:a,b', 'User:CN=a;User:CN=b']) match(warningsWith({ principal }).join(), /one name/);
+  for (const principal of ['User:CN=a, O=b', 'User:CN = a']) {
+    match(warningsWith({ principal }).join(), /no certificate/);
+  }
+  match(warningsWith({ resourceType: 'user', resourceName: 'system:web' }).join(), /no owner/);
   for (const host of ['010.0.0.1', 'localhost', 'db', '10.0.0.*', '10.0.0.1:9092']) {
     match(warningsWith({ host }).join(), /matches no client/);
   }

@@ -22,4 +22,9 @@ test('a change warns of a mistyped name, but not of one that brokers list only w
   deepEqual((await alterConfigs(cluster, { nodeId: 1 }, { set: ofListeners })).warnings, [
     "listener.name.bb.max.connections names none of the broker's listeners (A://:1, B://:2), so this may have no effect",
   ]);
+  const slips = { set: { 'listener.name.a.ssl.trustore.location': '/a' }, unset: ['listener.name.A.ssl.client.auth'] };
+  deepEqual((await alterConfigs(cluster, { nodeId: 1 }, slips)).warnings, [
+    'the broker lists no config listener.name.a.ssl.trustore.location, so this may have no effect',
+    'the broker lists no config listener.name.A.ssl.client.auth, so this may have no effect',
+  ]);
 });
