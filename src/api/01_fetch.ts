@@ -7,6 +7,7 @@ import { Operation } from '../security/authorizer/operations.ts';
 import { hasOutlivedToken } from '../security/sasl/server_login.ts';
 import { replicaState, RowSnapshot } from '../shared-memory/partition_table.ts';
 import { mayOnCluster } from './denials.ts';
+import { noteChangelogContacts } from './fetch/changelog_contacts.ts';
 import { hideIfDenied, hideNewlyDenied } from './fetch/fetch_permissions.ts';
 import { compareEpochs, endsInPreviousEpoch, errorBeyondEnd } from './fetch/fetch_position.ts';
 import { FetchResponse } from './fetch/fetch_response.ts';
@@ -368,8 +369,7 @@ export class FetchHandler implements ApiHandler {
     if (plan.replicaId >= 0 && !plan.isReported) {
       plan.isReported = true;
       this.#followerFetches.send(host);
-      // Denied partitions count as unknown, so a client without ClusterAction cannot pose as a follower.
-      if (known > 0) host.followerContacts.fetched(plan.replicaId, host.wallMs);
+      noteChangelogContacts(plan, host);
     }
     return hasError || known === 0 || plan.availableBytes() >= plan.minBytes;
   }

@@ -40,15 +40,20 @@ export function mayHaveSuccessor(row: RowSnapshot, host: HostView): boolean {
  * they can be read from the last broker that survives.
  */
 export function mayUnderstateChangelog(topic: string, row: RowSnapshot, host: HostView): boolean {
-  if (!topic.endsWith('-changelog') || !mayHaveSuccessor(row, host)) return false;
-  if (host.followerContacts.mayMissElections) return true;
+  if (!isChangelog(topic) || !mayHaveSuccessor(row, host)) return false;
   const state = new PartitionState();
   if (!host.columns.read(row.slot, state)) return true;
-  // A broker that is fenced loses all its partitions, so a successor no longer fetches from it.
+  // A successor would be one of these, and would no longer fetch this partition.
+  const candidates = [...state.isr, ...state.eligibleLeaderReplicas].filter((nodeId) => nodeId !== state.leader);
+  const { logNumber } = row;
   const wallMs = host.clock.wallMs();
-  return [...state.isr, ...state.eligibleLeaderReplicas].some(
-    (nodeId) => nodeId !== state.leader && !host.followerContacts.keepsFetching(nodeId, wallMs),
+  return candidates.some(
+    (nodeId) => !host.followerContacts.keepsFetching(logNumber, host.followers.indexOf(logNumber, nodeId), wallMs),
   );
+}
+
+export function isChangelog(topic: string): boolean {
+  return topic.endsWith('-changelog');
 }
 
 /** Returns the error that makes a consumer look for the successor, and tells the operator why the consumer waits. */

@@ -15,7 +15,7 @@ import { METADATA_TOPIC_DIRECTORY } from '../metadata/metadata_topic.ts';
 import type { QuorumLog } from '../metadata/quorum_log.ts';
 import type { QuorumVoter } from '../consensus/voter.ts';
 import type { TopicImage } from '../metadata/topic_image.ts';
-import { LEASE_MS, type PublishedOffset } from '../metadata/published_offset.ts';
+import type { PublishedOffset } from '../metadata/published_offset.ts';
 import { TaskFailure } from '../port/background.ts';
 import type { Log } from '../port/log.ts';
 import { ErrorCode } from '../protocol/errors.ts';
@@ -238,15 +238,6 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
     }
     if (missing === '') return 'waiting for the controllers to elect a leader';
     return `waiting for a majority of the controllers; missing: ${missing}`;
-  }
-
-  /**
-   * Whether this node has fallen behind although a controller was within reach: it could not store metadata, or had got none for
-   * a whole lease when its last heartbeat was accepted.
-   */
-  mayMissElections(acceptedMs: number): boolean {
-    const { currentMs, driver } = this.#member!;
-    return driver.writeFailedMs >= currentMs || acceptedMs > currentMs + LEASE_MS;
   }
 
   /** Whether this node is out of service. See `Withdrawal`. */

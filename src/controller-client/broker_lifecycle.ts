@@ -94,8 +94,6 @@ export type BrokerEffect =
  *          └────────────┴──────── the controller has forgotten it ──────┘
  */
 export class BrokerLifecycle {
-  /** When a controller last accepted a heartbeat. */
-  acceptedMs = -Infinity;
   readonly #options: BrokerLifecycleOptions;
   readonly #exchange: Exchange;
   /** Failed log directories, with the time until which a controller must have acknowledged each. */
@@ -284,7 +282,6 @@ export class BrokerLifecycle {
       return this.#end(effects, { kind: 'left', why: 'the controller cannot write the metadata log' });
     }
     if (errorCode !== ErrorCode.NONE) return this.#exchange.repeat(nowMs);
-    this.acceptedMs = nowMs;
     this.#directoriesReported();
     if (this.#isStopping) {
       this.#silenceEndMs = nowMs + SILENCE_MS_MAX;

@@ -7,7 +7,7 @@ import { indexTailStride } from './index_tail.ts';
 import { listenerFactsBytes } from './listener_facts.ts';
 import { logDirectoryStatesBytes } from './log_directory_states.ts';
 import { noticesBytes } from './notices.ts';
-import { followerContactsBytes } from './follower_contacts.ts';
+import { contactBlockBytes } from './follower_contacts.ts';
 import { followerBlockBytes } from './follower_table.ts';
 import { idListsBytes, partitionColumnsBytes } from './partition_columns.ts';
 import { rowStride } from './partition_table.ts';
@@ -73,7 +73,7 @@ export interface SharedGeometry {
  * | notices | one set of changed partitions per thread | notices.ts |
  * | rows | state of each local replica | partition_table.ts |
  * | followers, indexTails | what else open logs need | follower_table.ts, index_tail.ts |
- * | followerContacts | when other brokers have fetched as followers | follower_contacts.ts |
+ * | followerContacts | when followers have fetched changelogs | follower_contacts.ts |
  * | partitionColumns, idLists | metadata of each partition of the cluster | partition_columns.ts, id_lists.ts |
  * | segmentHeaps, arenas | one per shard, indexed by thread number − 1 | segment_lists.ts, arena.ts |
  * | logDirectories | state and write rate limit of each log directory | log_directory_states.ts, disk_throttles.ts |
@@ -163,7 +163,7 @@ export function allocateSharedMemory(
     notices: shared(threads * noticesBytes(geometry.partitionsMax)),
     rows: shared(geometry.partitionsMax * rowStride),
     followers: shared(geometry.logsMax * followerBlockBytes),
-    followerContacts: shared(followerContactsBytes),
+    followerContacts: shared(geometry.logsMax * contactBlockBytes),
     indexTails: shared(geometry.logsMax * indexTailStride),
     partitionColumns: shared(partitionColumnsBytes(geometry.partitionsMax)),
     idLists: shared(idListsBytes(geometry.partitionsMax)),

@@ -90,6 +90,8 @@ export class FetchSession {
   hasEnded = false;
   onEnd: (() => void) | null = null;
   lastUsedMs: number;
+  /** When `noteChangelogContacts` last visited the idle partitions. */
+  contactSecond = -1;
   /** Session epoch that the next request must state. */
   epoch = 1;
   /** Number of partitions, with the idle ones. */
@@ -117,6 +119,10 @@ export class FetchSession {
     this.isPrivileged = isPrivileged;
     this.createdMs = nowMs;
     this.lastUsedMs = nowMs;
+  }
+
+  get topics(): Iterable<SessionTopic> {
+    return this.#topics.values();
   }
 
   /** Returns the topic with this id, and adds it if necessary. */

@@ -66,8 +66,6 @@ const RESPONSE_BYTES_MAX = BATCH_BYTES_MAX;
  * have stopped then, which is safe.
  */
 export class QuorumDriver {
-  /** Monotonic time at which a write to the log last failed. */
-  writeFailedMs = -Infinity;
   readonly #options: QuorumDriverOptions;
   readonly #events: QuorumEvent[] = [];
   /** Effects of the last step that are still to be carried out. */
@@ -457,7 +455,6 @@ export class QuorumDriver {
       }
       this.#handle({ kind: 'resign' });
     }
-    this.writeFailedMs = clock.monotonicMs();
-    this.#recoveryMs = this.writeFailedMs + RETRY_MS;
+    this.#recoveryMs = clock.monotonicMs() + RETRY_MS;
   }
 }

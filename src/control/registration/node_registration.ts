@@ -255,11 +255,8 @@ export class NodeRegistration {
   }
 
   #step(event: BrokerEvent): void {
-    const { clock, memory, metadata } = this.#options;
-    const broker = this.#broker;
-    if (broker === null) return;
-    for (const effect of broker.step(event, clock.monotonicMs())) this.#carryOut(effect);
-    memory.followerContacts.mayMissElections = metadata.mayMissElections(broker.acceptedMs);
+    const { clock } = this.#options;
+    for (const effect of this.#broker?.step(event, clock.monotonicMs()) ?? []) this.#carryOut(effect);
   }
 
   #carryOut(effect: BrokerEffect): void {

@@ -8,6 +8,10 @@ import {
   offsetForLeaderEpochRequest,
   offsetForLeaderEpochResponse,
 } from '../../../src/protocol/schema/23_offset_for_leader_epoch.ts';
+import {
+  alterPartitionReassignmentsRequest,
+  alterPartitionReassignmentsResponse,
+} from '../../../src/protocol/schema/45_alter_partition_reassignments.ts';
 import * as wire from '../../processes/transaction_exchanges.ts';
 import { askNode } from '../clients/single_request.ts';
 import { TOPIC, TransactionScenario } from './transaction_scenario.ts';
@@ -91,6 +95,25 @@ test('without controllers, a leader states the end of a changelog while all in-s
   }
   scenario.isolate(4);
   scenario.world.runFor(3000);
+  assert.equal(errorOfEnd(scenario, CHANGELOG), NOT_LEADER_OR_FOLLOWER);
+});
+
+test('a former leader does not state the end of a changelog that has moved just before the controller failed', () => {
+  const lines = ['broker.session.timeout.ms=9000'];
+  using scenario = new TransactionScenario({ replicas: [3, 4].map((follower) => [FORMER, follower]), lines });
+  createChangelog(scenario);
+  scenario.world.runFor(8000);
+  scenario.internet.partition([scenario.node(CONTROLLER).host], [scenario.node(FORMER).host]);
+  const call = {
+    request: alterPartitionReassignmentsRequest,
+    response: alterPartitionReassignmentsResponse,
+    version: 0,
+  };
+  const topics = [{ name: CHANGELOG, partitions: [{ partitionIndex: 0, replicas: [3, 4] }] }];
+  askNode(scenario, scenario.node(3), call, { timeoutMs: 3000, topics });
+  scenario.world.runFor(1000);
+  scenario.node(CONTROLLER).kill();
+  scenario.world.runFor(LEASE_MS);
   assert.equal(errorOfEnd(scenario, CHANGELOG), NOT_LEADER_OR_FOLLOWER);
 });
 
