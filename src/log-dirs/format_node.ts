@@ -10,7 +10,7 @@ import { chooseFeatures } from './feature_choice.ts';
 import { formatDirectory, newUuid } from './format_directory.ts';
 import { directoriesOf, findConflict, findStrayData, inspectDirectories } from './inspection.ts';
 import { readInitialControllers } from './initial_controllers.ts';
-import { scramRecordOf } from './scram_option.ts';
+import { scramRecordOf, unsetPasswordProblem } from './scram_option.ts';
 import type { StoragePorts } from './storage_ports.ts';
 
 /** The options of `millrace format`. They have the same names as in Kafka's `kafka-storage format`. */
@@ -53,7 +53,7 @@ export function formatNode(
   if (typeof initialControllers === 'string') return initialControllers;
   const choice = chooseFeatures(request.releaseVersion, request.features, !config.quorum.hasStaticVoters);
   if (typeof choice === 'string') return choice;
-  const credentials = readCredentials(ports, request, choice.metadataVersion);
+  const credentials = readCredentials(ports, config, request, choice.metadataVersion);
   if (typeof credentials === 'string') return credentials;
 
   const inspected = inspectDirectories(ports, directoriesOf(config));
@@ -138,16 +138,21 @@ function readVoters(
 
 function readCredentials(
   ports: StoragePorts & { readonly digests: Digests },
+  { listeners }: NodeConfig,
   { addScram }: FormatRequest,
   metadataVersion: number,
 ): readonly MetadataRecord[] | string {
   if (addScram.length > 0 && metadataVersion < METADATA_VERSION_OF.scram) {
     return `--add-scram needs metadata.version ${metadataVersionName(METADATA_VERSION_OF.scram)} or later`;
   }
+  // Other nodes get only a warning, because start scripts for a Millrace without logins must keep working.
+  const isSecured = listeners.some(({ sasl, tls }) => sasl !== null || tls !== null);
   const records: MetadataRecord[] = [];
   for (const option of addScram) {
     const record = scramRecordOf(ports, ports.digests, option);
     if (typeof record === 'string') return record;
+    const problem = isSecured ? unsetPasswordProblem(option) : null;
+    if (problem !== null) return `${problem}; if it comes from a variable, set that and use double quotes`;
     records.push(record);
   }
   return records;

@@ -1,4 +1,5 @@
 import { decodeBase64 } from '../base/base64.ts';
+import { isPlaceholder } from '../config/slips.ts';
 import { hasLostCharacters } from '../config/value.ts';
 import type { MetadataRecord } from '../metadata/records.ts';
 import type { Digests } from '../port/digests.ts';
@@ -27,7 +28,7 @@ export function scramRecordOf(ports: StoragePorts, digests: Digests, option: str
     const names = SCRAM_MECHANISMS.map(({ name }) => name).join(' or ');
     return `--add-scram must begin with ${names} and '=', as in ${EXAMPLE}`;
   }
-  const fields = readFields(option.slice(equals + 1).trim());
+  const fields = readFields(option);
   if (typeof fields === 'string') return `--add-scram ${mechanism.name}: ${fields}`;
   const record = recordOf(ports, digests, mechanism, fields);
   return typeof record === 'string' ? `--add-scram ${mechanism.name}: ${record}` : record;
@@ -35,12 +36,23 @@ export function scramRecordOf(ports: StoragePorts, digests: Digests, option: str
 
 /** Returns what is unsafe about valid values of `--add-scram`. */
 export function scramWarnings(options: readonly string[]): string[] {
-  if (!options.some(hasLostCharacters)) return [];
-  return ['--add-scram is not in UTF-8, so other passwords may fit too; use millrace user set-password'];
+  const problems = options.flatMap((option) => unsetPasswordProblem(option) ?? []);
+  if (options.some(hasLostCharacters)) problems.push('--add-scram is not in UTF-8, so other passwords may fit too');
+  return problems.map((problem) => `${problem}; use millrace user set-password`);
 }
 
-function readFields(text: string): ReadonlyMap<string, string> | string {
-  const inside = /^\[(.*)\]$/s.exec(text)?.[1];
+/** Returns a message if the password is what a shell leaves of a variable that is unset or in single quotes. Otherwise null. */
+export function unsetPasswordProblem(option: string): string | null {
+  const fields = readFields(option);
+  if (typeof fields === 'string') return null;
+  const password = fields.get('password');
+  if (password !== '' && !isPlaceholder(password ?? '')) return null;
+  const fault = password === '' ? 'empty' : 'a ${…} that nothing has replaced';
+  return `--add-scram: the password of ${fields.get('name')} is ${fault}, so anybody could log in`;
+}
+
+function readFields(option: string): ReadonlyMap<string, string> | string {
+  const inside = /^\[(.*)\]$/s.exec(option.slice(option.indexOf('=') + 1).trim())?.[1];
   if (inside === undefined) return `the part after '=' must be in brackets, as in ${EXAMPLE}`;
   const fields = new Map<string, string>();
   for (const match of inside.matchAll(/([^,"]|"[^"]*")+/g)) {

@@ -63,3 +63,20 @@ test('a password that is not in UTF-8 is warned of', async () => {
   const user = 'SCRAM-SHA-256=[name=a,password=\ufffd]';
   match((await run(['format', '-g', '-d', join(directory, 'garbled'), '--add-scram', user])).complained, /UTF-8/);
 });
+
+test('an empty password or a placeholder is refused with SASL, and otherwise warned of', async () => {
+  const sasl = [
+    'listeners=PLAINTEXT://127.0.0.1:1,SASL_PLAINTEXT://127.0.0.1:2',
+    'sasl.enabled.mechanisms=SCRAM-SHA-256',
+  ].flatMap((line) => ['--override', line]);
+  for (const [at, password] of ['', '""', '${PASSWORD}'].entries()) {
+    const user = `SCRAM-SHA-256=[name=a,password=${password}]`;
+    const command = ['format', '-d', join(directory, `unset-${at}`), '--add-scram', user];
+    const refused = await run([...command, ...sasl]);
+    deepEqual(refused.request, { kind: 'end', exitCode: 1 });
+    match(refused.complained, /millrace: .*anybody could log in/);
+    const warned = await run(command);
+    deepEqual(warned.request, { kind: 'end', exitCode: 0 });
+    match(warned.complained, /warning: .*anybody could log in/);
+  }
+});
