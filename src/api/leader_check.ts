@@ -1,5 +1,7 @@
 import type { LogFailure } from '../log/log_failure.ts';
+import { isActive } from '../metadata/cluster_image.ts';
 import { ErrorCode } from '../protocol/errors.ts';
+import { FollowerSnapshot } from '../shared-memory/follower_table.ts';
 import { PartitionState } from '../shared-memory/partition_columns.ts';
 import { replicaState, type PartitionTable, type RowSnapshot } from '../shared-memory/partition_table.ts';
 import type { HostView } from './host.ts';
@@ -43,13 +45,27 @@ export function mayUnderstateChangelog(topic: string, row: RowSnapshot, host: Ho
   if (!isChangelog(topic) || !mayHaveSuccessor(row, host)) return false;
   const state = new PartitionState();
   if (!host.columns.read(row.slot, state)) return true;
+  const joining = state.replicas.filter((nodeId) => mayHaveJoinedIsr(nodeId, row, host));
   // A successor would be one of these, and would no longer fetch this partition.
-  const candidates = [...state.isr, ...state.eligibleLeaderReplicas].filter((nodeId) => nodeId !== state.leader);
+  const candidates = [...state.isr, ...state.eligibleLeaderReplicas, ...joining].filter(
+    (nodeId) => nodeId !== state.leader,
+  );
   const { logNumber } = row;
   const wallMs = host.clock.wallMs();
   return candidates.some(
     (nodeId) => !host.followerContacts.keepsFetching(logNumber, host.followers.indexOf(logNumber, nodeId), wallMs),
   );
+}
+
+/**
+ * Whether the controller may have added this follower to the ISR, in metadata that this leader lacks. The leader asks for that
+ * when the follower reaches the high watermark, which waits for the follower from then on.
+ */
+function mayHaveJoinedIsr(nodeId: number, row: RowSnapshot, { followers, image }: HostView): boolean {
+  const index = followers.indexOf(row.logNumber, nodeId);
+  if (index < 0 || !isActive(image.cluster.brokers.get(nodeId))) return false;
+  const follower = new FollowerSnapshot();
+  return !followers.read(row.logNumber, index, follower) || follower.logEndOffset >= row.highWatermark;
 }
 
 export function isChangelog(topic: string): boolean {

@@ -40,6 +40,16 @@ function createChangelog(scenario: TransactionScenario): void {
   scenario.poll('the changelog is served', () => errorOfEnd(scenario, CHANGELOG) === NONE);
 }
 
+function moveChangelog(scenario: TransactionScenario, replicas: number[]): void {
+  const call = {
+    request: alterPartitionReassignmentsRequest,
+    response: alterPartitionReassignmentsResponse,
+    version: 0,
+  };
+  const topics = [{ name: CHANGELOG, partitions: [{ partitionIndex: 0, replicas }] }];
+  askNode(scenario, scenario.node(3), call, { timeoutMs: 3000, topics });
+}
+
 test('a former leader does not make a consumer give up an offset or epoch of its successor', () => {
   using scenario = new TransactionScenario({ replicas: [[2, 3, 4]] });
   scenario.must(scenario.producing(null, 0, ['key', 'first']));
@@ -104,13 +114,7 @@ test('a former leader does not state the end of a changelog that has moved just 
   createChangelog(scenario);
   scenario.world.runFor(8000);
   scenario.internet.partition([scenario.node(CONTROLLER).host], [scenario.node(FORMER).host]);
-  const call = {
-    request: alterPartitionReassignmentsRequest,
-    response: alterPartitionReassignmentsResponse,
-    version: 0,
-  };
-  const topics = [{ name: CHANGELOG, partitions: [{ partitionIndex: 0, replicas: [3, 4] }] }];
-  askNode(scenario, scenario.node(3), call, { timeoutMs: 3000, topics });
+  moveChangelog(scenario, [3, 4]);
   scenario.world.runFor(1000);
   scenario.node(CONTROLLER).kill();
   scenario.world.runFor(LEASE_MS);
@@ -133,6 +137,23 @@ for (const controller of ['runs', 'has failed']) {
     assert.equal(errorOfEnd(scenario, CHANGELOG), NOT_LEADER_OR_FOLLOWER);
   });
 }
+
+test('a former leader does not state the end of a changelog if it has missed that its successor joined the ISR', () => {
+  using scenario = new TransactionScenario({ replicas: [[2, 3, 4]], lines: ['replica.lag.time.max.ms=3000'] });
+  const former = scenario.node(FORMER);
+  scenario.create(CHANGELOG, [[FORMER, 3]], { 'min.insync.replicas': '1' });
+  scenario.internet.partition([former.host], [scenario.node(3).host]);
+  scenario.must(wire.producing(null, CHANGELOG, 0, wire.batchOf(null, 0, ['key', 'first'], former.wall.nowMs())));
+  former.disk.faults.arm({ operations: ['write'], times: Infinity, effect: { kind: 'error', code: 'ENOSPC' } });
+  scenario.world.runFor(2 * LEASE_MS);
+  assert.equal(errorOfEnd(scenario, CHANGELOG), NONE);
+  scenario.internet.heal();
+  scenario.world.runFor(40_000);
+  moveChangelog(scenario, [3]);
+  scenario.poll('the follower leads', () => scenario.leader(CHANGELOG) !== former);
+  scenario.world.runFor(LEASE_MS);
+  assert.equal(errorOfEnd(scenario, CHANGELOG), NOT_LEADER_OR_FOLLOWER);
+});
 
 test('a former leader does not take the batch of a later transaction for a retry (I7)', () => {
   using scenario = new TransactionScenario({ replicas: [[2, 3, 4]] });
