@@ -18,6 +18,7 @@ import { SESSIONS_BYTES_MAX } from './fetch/fetch_sessions.ts';
 import { FollowerFetches } from './fetch/follower_fetches.ts';
 import { isTooLargeToPlan, PlanPool } from './fetch/plan_pool.ts';
 import type { ApiHandler, ApiHost } from './host.ts';
+import { isLeader } from './leader_check.ts';
 import { askOwner } from './partition_question.ts';
 import { quorumHandler } from './quorum_request.ts';
 import type { Request } from './request.ts';
@@ -208,7 +209,7 @@ export class FetchHandler implements ApiHandler {
       const epoch = plan.lastFetchedEpoch[at]!;
       const slot = plan.slot[at]!;
       if (epoch < 0 || slot < 0 || !host.table.snapshot(slot, row)) continue;
-      if (row.state !== replicaState.leader || epoch >= row.leaderEpoch) continue;
+      if (epoch >= row.leaderEpoch || !isLeader(row, host)) continue;
       if (endsInPreviousEpoch(row, epoch, plan.fetchOffset[at]!)) continue;
       // Counts as one part, so that owners that answer at once cannot let the request continue while others are still
       // to be asked.
@@ -387,7 +388,7 @@ export class FetchHandler implements ApiHandler {
     if (row.state === replicaState.offline) return ErrorCode.KAFKA_STORAGE_ERROR;
     // Kafka's tool that compares replicas also reads those that follow. Consumers are never told to do so.
     const isComparison = plan.replicaId === COMPARING_TOOL && row.state === replicaState.follower;
-    if (row.state !== replicaState.leader && !isComparison) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
+    if (!isLeader(row, host) && !isComparison) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     const epoch = plan.leaderEpoch[at]!;
     if (epoch >= 0 && epoch < row.leaderEpoch) return ErrorCode.FENCED_LEADER_EPOCH;
     if (epoch > row.leaderEpoch) return ErrorCode.UNKNOWN_LEADER_EPOCH;
@@ -493,7 +494,7 @@ export class FetchHandler implements ApiHandler {
    */
   #isIdle(plan: FetchPlan, member: SessionPartition, slot: number, host: ApiHost): boolean {
     const row = this.#row;
-    if (!host.table.snapshot(slot, row) || row.state !== replicaState.leader) return false;
+    if (!host.table.snapshot(slot, row) || !isLeader(row, host)) return false;
     if (member.fetchOffset !== plan.endIn(row)) return false;
     if (member.leaderEpoch >= 0 && member.leaderEpoch !== row.leaderEpoch) return false;
     if (member.highWatermark !== row.highWatermark || member.logStartOffset !== row.logStartOffset) return false;

@@ -91,13 +91,7 @@ export class ListOffsetsHandler implements ApiHandler {
   ): void {
     const slot = host.image.topicByName(name)?.slotOf(asked.partitionIndex) ?? -1;
     const row = this.#row;
-    into.errorCode = rejectionOfLeader(
-      host.table,
-      slot,
-      asked.currentLeaderEpoch,
-      row,
-      body.replicaId === COMPARING_TOOL,
-    );
+    into.errorCode = rejectionOfLeader(host, slot, asked.currentLeaderEpoch, row, body.replicaId === COMPARING_TOOL);
     if (into.errorCode !== ErrorCode.NONE) return done();
     const readBy = body.replicaId !== CONSUMER ? 'replica' : body.isolationLevel === 1 ? 'committed' : 'uncommitted';
     const committedEnd = readBy === 'committed' ? row.lastStableOffset : row.highWatermark;

@@ -72,7 +72,7 @@ export class DeleteRecordsHandler implements ApiHandler {
     const topic = host.image.topicByName(name);
     const slot = topic?.slotOf(into.partitionIndex) ?? -1;
     const row = this.#row;
-    into.errorCode = rejectionOfLeader(host.table, slot, -1, row);
+    into.errorCode = rejectionOfLeader(host, slot, -1, row);
     if (into.errorCode === ErrorCode.NONE && topic!.isInternal) into.errorCode = ErrorCode.INVALID_TOPIC_EXCEPTION;
     if (into.errorCode !== ErrorCode.NONE) return;
     gathering.begin();

@@ -71,7 +71,7 @@ export class OffsetForLeaderEpochHandler implements ApiHandler {
   ): void {
     const slot = host.image.topicByName(topic)?.slotOf(asked.partition) ?? -1;
     const row = this.#row;
-    into.errorCode = rejectionOfLeader(host.table, slot, asked.currentLeaderEpoch, row);
+    into.errorCode = rejectionOfLeader(host, slot, asked.currentLeaderEpoch, row);
     if (into.errorCode !== ErrorCode.NONE) return;
     if (asked.leaderEpoch > row.leaderEpoch && mayHaveSuccessor(row, host)) {
       into.errorCode = referToSuccessor(topic, asked.partition, host);

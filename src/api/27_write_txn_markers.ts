@@ -95,7 +95,7 @@ function* distribute(
 }
 
 function rejectionOf({ name, partition }: Write, host: ApiHost, row: RowSnapshot): ErrorCode {
-  const rejection = rejectionOfLeader(host.table, host.image.topicByName(name)?.slotOf(partition) ?? -1, -1, row);
+  const rejection = rejectionOfLeader(host, host.image.topicByName(name)?.slotOf(partition) ?? -1, -1, row);
   // In this API, Kafka does not know the partitions of which it has no replica.
   const isElsewhere = rejection === ErrorCode.NOT_LEADER_OR_FOLLOWER && row.state === replicaState.absent;
   return isElsewhere ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : rejection;

@@ -75,7 +75,7 @@ export class DescribeProducersHandler implements ApiHandler {
     const topic = host.image.topicByName(name);
     const slot = topic?.slotOf(into.partitionIndex) ?? -1;
     const row = this.#row;
-    const rejection = rejectionOfLeader(host.table, slot, -1, row);
+    const rejection = rejectionOfLeader(host, slot, -1, row);
     const isFollower = rejection === ErrorCode.NOT_LEADER_OR_FOLLOWER && row.state === replicaState.follower;
     into.errorCode = isFollower ? ErrorCode.NONE : rejection;
     if (topic === undefined) into.errorMessage = 'this node has no topic of that name';

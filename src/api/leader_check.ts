@@ -3,7 +3,7 @@ import { isActive } from '../metadata/cluster_image.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import { FollowerSnapshot } from '../shared-memory/follower_table.ts';
 import { PartitionState } from '../shared-memory/partition_columns.ts';
-import { replicaState, type PartitionTable, type RowSnapshot } from '../shared-memory/partition_table.ts';
+import { replicaState, type RowSnapshot } from '../shared-memory/partition_table.ts';
 import type { HostView } from './host.ts';
 
 /**
@@ -14,18 +14,28 @@ import type { HostView } from './host.ts';
  * @param mayFollow whether a follower may serve this request too
  */
 export function rejectionOfLeader(
-  table: PartitionTable,
+  host: HostView,
   slot: number,
   currentLeaderEpoch: number,
   row: RowSnapshot,
   mayFollow = false,
 ): ErrorCode {
-  if (slot < 0 || !table.snapshot(slot, row)) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+  if (slot < 0 || !host.table.snapshot(slot, row)) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
   if (row.state === replicaState.offline) return ErrorCode.KAFKA_STORAGE_ERROR;
-  const mayServe = row.state === replicaState.leader || (mayFollow && row.state === replicaState.follower);
+  const mayServe = isLeader(row, host) || (mayFollow && row.state === replicaState.follower);
   if (!mayServe) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
   if (currentLeaderEpoch >= 0 && currentLeaderEpoch < row.leaderEpoch) return ErrorCode.FENCED_LEADER_EPOCH;
   return currentLeaderEpoch > row.leaderEpoch ? ErrorCode.UNKNOWN_LEADER_EPOCH : ErrorCode.NONE;
+}
+
+/**
+ * Whether this node leads the partition. The row alone does not tell: while a write or sync hangs, its owner cannot step down,
+ * although the metadata has a successor.
+ */
+export function isLeader({ state, slot }: RowSnapshot, { columns, node }: HostView): boolean {
+  if (state !== replicaState.leader) return false;
+  // A deleted partition has no successor, and gets its own error in a moment.
+  return columns.leaderOf(slot) === node.nodeId || !columns.read(slot, new PartitionState());
 }
 
 /**

@@ -404,6 +404,7 @@ export class Shard implements ChannelHandler {
         ended: (replica) => this.#coordinators.resign(replica.identity.slot),
       },
       forget: (slot) => this.#requests.forget(slot),
+      wakeFetches: (slot) => this.#requests.partitionChanged(slot),
       configured: (effective) => {
         this.#network.gate.configure(effective);
         // A node that has missed a change may have let in somebody who was shut out meanwhile. The others connect again.

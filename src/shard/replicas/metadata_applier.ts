@@ -27,6 +27,8 @@ export interface MetadataApplierOptions {
   readonly partitions: OwnedPartitions;
   /** Discards what this thread knows of a row whose partition no longer exists. */
   readonly forget: (slot: number) => void;
+  /** Wakes the fetches of a partition that this node does not lead. An owner whose disk hangs sends no notice of that. */
+  readonly wakeFetches: (slot: number) => void;
   /** Closes the files of a log that this node gives up, because its partition has moved to other nodes. */
   readonly closeFiles: (slot: number) => void;
   /** Called with the names of deleted topics. There may be new topics with these names. */
@@ -139,12 +141,15 @@ export class MetadataApplier implements MetadataChanges {
     if (this.#isNodeConfigured) this.#configureNode();
     this.#topicConfigs.clear();
     this.#options.partitions.open(this.#added.splice(0).flatMap((known) => this.#host(known)));
-    for (const known of this.#changed.splice(0)) this.#reassign(known);
+    const changed = this.#changed.splice(0);
+    for (const known of changed) this.#reassign(known);
     for (const topic of this.#configured) this.#configure(topic);
     this.#configured.clear();
     const removed = this.#removed.splice(0);
     if (removed.length > 0) this.#options.topicsDeleted(new Set(removed.map(({ name }) => name)));
     for (const topic of removed) this.#remove(topic);
+    const { memory, config, wakeFetches } = this.#options;
+    for (const { slot } of changed) if (memory.columns.leaderOf(slot) !== config.nodeId) wakeFetches(slot);
     if (this.#haveBrokersChanged) this.#options.partitions.brokersChanged();
     this.#haveBrokersChanged = false;
   }

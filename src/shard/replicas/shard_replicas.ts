@@ -56,7 +56,10 @@ interface ReplicasOptions extends Pick<OwnedPartitionsOptions, 'isMetadataFresh'
 }
 
 /** What the replicas tell the other parts of their shard. */
-export interface ReplicasHost extends Pick<MetadataApplierOptions, 'forget' | 'configured' | 'topicsDeleted'> {
+export interface ReplicasHost extends Pick<
+  MetadataApplierOptions,
+  'forget' | 'wakeFetches' | 'configured' | 'topicsDeleted'
+> {
   readonly leaderships: LeadershipEvents;
 }
 
@@ -114,6 +117,7 @@ export function buildReplicas(options: ReplicasOptions, host: ReplicasHost): Sha
       reading.forget(slot);
       host.forget(slot);
     },
+    wakeFetches: host.wakeFetches,
     closeFiles: (slot) => reading.forget(slot),
     configured: host.configured,
     topicsDeleted: host.topicsDeleted,

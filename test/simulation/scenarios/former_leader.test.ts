@@ -155,6 +155,25 @@ test('a former leader does not state the end of a changelog if it has missed tha
   assert.equal(errorOfEnd(scenario, CHANGELOG), NOT_LEADER_OR_FOLLOWER);
 });
 
+test('a former leader whose sync hangs sends consumers to its successor', () => {
+  using scenario = new TransactionScenario({ replicas: [[2, 3, 4]], settings: { flushPolicy: 'acknowledged' } });
+  const former = scenario.node(FORMER);
+  const waiting = scenario.send(wire.readingCommitted(TOPIC, 0, 0, 60_000));
+  former.disk.faults.arm({
+    operations: ['sync'],
+    path: TOPIC,
+    times: Infinity,
+    effect: { kind: 'stall', milliseconds: Infinity },
+  });
+  scenario.send(scenario.producing(null, 0, ['key', 'first']));
+  scenario.poll('the partition is handed over', () => scenario.leader(TOPIC) !== former);
+  scenario.must(scenario.producing(null, 0, ['key', 'second']));
+  scenario.world.runFor(1000);
+  assert.equal(errorAt(scenario, 2), NOT_LEADER_OR_FOLLOWER);
+  assert.equal(errorOfEnd(scenario, TOPIC), NOT_LEADER_OR_FOLLOWER);
+  assert.equal(waiting.result?.errorCode, NOT_LEADER_OR_FOLLOWER);
+});
+
 test('a former leader does not take the batch of a later transaction for a retry (I7)', () => {
   using scenario = new TransactionScenario({ replicas: [[2, 3, 4]] });
   const producer = scenario.init('teller', 1);
