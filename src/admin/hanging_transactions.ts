@@ -78,8 +78,7 @@ export async function hangingAt(cluster: ClusterClient, start: TransactionStart)
     return found;
   };
   const found = await stillOpen();
-  const mayAbort = await mayWriteMarkers(cluster, found.leader);
-  const id = (await ownersOf(cluster, [found], mayAbort)).get(producerKey(found));
+  const id = (await ownersOf(cluster, [found], { isForAbort: true })).get(producerKey(found));
   if (id !== undefined) {
     throw new AdminError(
       'conflict',
@@ -151,12 +150,12 @@ async function openIn(
 async function ownersOf(
   cluster: ClusterClient,
   open: readonly HangingTransaction[],
-  mayAbort = false,
+  { isForAbort = false } = {},
 ): Promise<Map<string, string>> {
   if (open.length === 0) return new Map();
   const witnesses = [...new Set(open.map(({ leader }) => leader))];
   const before = await coordinators(cluster, witnesses);
-  const unready = await orFailure(checkReady(cluster, before ?? [], open, mayAbort));
+  const unready = await orFailure(checkReady(cluster, before ?? [], open, isForAbort));
   const { items, missing } = await reportedTransactions(cluster, [
     ...new Set(open.map(({ producerId }) => BigInt(producerId))),
   ]);
@@ -192,15 +191,14 @@ async function checkReady(
   cluster: ClusterClient,
   leaders: readonly (number | null)[],
   open: readonly HangingTransaction[],
-  mayAbort: boolean,
+  isForAbort: boolean,
 ): Promise<void> {
   const names = [...new Set(open.map(({ topic }) => topic))];
   const checks = Array.from(new Set(leaders.filter((one) => one !== null)), async (nodeId) => {
+    if (isForAbort) await checkMarkerRights(cluster, nodeId);
     const { topics } = await cluster.metadataAt(nodeId, names);
     const hidesTopic = topics.some(({ errorCode }) => errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED);
-    // A coordinator reports that it hides an owner only to users who may write markers.
-    const hidesOwner = mayAbort && !(await mayWriteMarkers(cluster, nodeId));
-    if (!hidesTopic && !hidesOwner && (await mayDescribeAllIds(cluster, nodeId))) return;
+    if (!hidesTopic && (await mayDescribeAllIds(cluster, nodeId))) return;
     throw new AdminError(
       'denied',
       `broker ${nodeId} gives you fewer rights than the others, so it may have old ACLs; try again later`,
@@ -210,9 +208,14 @@ async function checkReady(
   await checkLoaded(cluster, leaders);
 }
 
-async function mayWriteMarkers(cluster: ClusterClient, nodeId: number): Promise<boolean> {
+/** Rejects unless a coordinator states that the user may write markers. Only then does it report that it hides an owner. */
+async function checkMarkerRights(cluster: ClusterClient, nodeId: number): Promise<void> {
   const response = await cluster.ask(nodeId, DESCRIBE_CLUSTER, { includeClusterAuthorizedOperations: true });
-  return (response.clusterAuthorizedOperations & MARKER_RIGHTS) !== 0;
+  if ((response.clusterAuthorizedOperations & MARKER_RIGHTS) !== 0) return;
+  throw new AdminError(
+    'denied',
+    `an abort needs Alter and Describe on the cluster; if you have both, broker ${nodeId} may have old ACLs`,
+  );
 }
 
 /** Rejects if the user cannot see who the coordinators are. One could then be missing unnoticed, or not know of its election. */

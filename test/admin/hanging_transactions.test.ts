@@ -139,7 +139,9 @@ test("nothing is aborted while a coordinator has not heard of the user's rights"
     askAny: () => ({ errorCode: 0, brokers: [{ brokerId: 1 }], transactionStates: [{ errorCode: 0 }] }),
   });
   const hidesOwner = clusterOf(3, [5, 5], ErrorCode.NOT_COORDINATOR, { allowAlter: [1] });
-  for (const cluster of [hidesTopic, hidesIds, hidesOwner]) {
+  // No broker states the rights of a user who has only ClusterAction, although the leader would accept its marker.
+  const hidesRights = clusterOf(3, [5, 5], ErrorCode.NOT_COORDINATOR, { allowAlter: [] });
+  for (const cluster of [hidesTopic, hidesIds, hidesOwner, hidesRights]) {
     await rejects(abortHanging(cluster, { topic: 't', partition: 0, startOffset: 5 }), /may have old ACLs/);
   }
 });
