@@ -80,11 +80,11 @@ function Account(): VNode {
   const { isSecured, principal, expiresMs, nodeId, isReadOnly } = useSession();
   const [theme, setTheme] = useStored('theme', THEMES[0]);
   useEffect(() => void (document.documentElement.dataset.theme = theme), [theme]);
+  // Without its key, this browser is logged out even if the node has not heard of it.
   const logOut = (): void =>
-    void remove('/session').then(
-      () => keepSessionKey(''),
-      (error: Error) => toast(error.message),
-    );
+    void remove('/session')
+      .catch((error: Error) => toast(error.message))
+      .finally(() => keepSessionKey(''));
   return (
     <div class="account">
       <small>

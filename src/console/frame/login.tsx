@@ -23,6 +23,7 @@ export function Gate({ children }: { children: Children }): VNode {
 export function Login({ methods }: Pick<SessionState, 'methods'>): VNode {
   const [{ method, user, password, token }, bind] = useForm({ method: methods[0], user: '', password: '', token: '' });
   const [failure, setFailure] = useState('');
+  const [isBusy, setBusy] = useState(false);
   // A logout removes the key.
   const [hasEnded] = useState(Boolean(stored('session')));
   // Behind a load balancer, another node may still know the session. It must not come back after its user has left.
@@ -30,12 +31,17 @@ export function Login({ methods }: Pick<SessionState, 'methods'>): VNode {
   useLayoutEffect(() => document.querySelector('input')?.focus(), []);
   function submit(event: Event): void {
     event.preventDefault();
+    // A second login would replace the cookie, and the first one would take its session for lost.
+    if (isBusy) return;
+    setBusy(true);
     setFailure('');
     const login: SessionLogin =
       method === 'token'
         ? { token: token.trim().replace(/^(?:Authorization:\s*)?Bearer\s+/i, '') }
         : { user, password };
-    logIn(login).catch((error: Error) => setFailure(error.message));
+    void logIn(login)
+      .catch((error: Error) => setFailure(error.message))
+      .finally(() => setBusy(false));
   }
   if (methods.length === 0) {
     return (

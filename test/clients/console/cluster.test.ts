@@ -70,6 +70,36 @@ describe('the console of a cluster', { skip }, () => {
     await other.see('keep a browser on one node');
   });
 
+  test('a second press during a login sends no second one', async () => {
+    await using other = await ConsolePage.open(cluster.nodes[0].httpUrl!);
+    const pressed = Promise.withResolvers<void>();
+    let logins = 0;
+    await other.page.route('**/session', async (route) => {
+      if (route.request().method() === 'POST') {
+        logins++;
+        await pressed.promise;
+      }
+      await route.continue();
+    });
+    await other.visit('topics');
+    await other.logIn('admin', 'admin-secret');
+    await other.press('Log in');
+    pressed.resolve();
+    await other.see('User:admin on node 1');
+    equal(logins, 1);
+  });
+
+  test('a logout holds even if it does not reach the node', async () => {
+    await using other = await ConsolePage.open(cluster.nodes[0].httpUrl!);
+    await other.page.route('**/session', (route) =>
+      route.request().method() === 'DELETE' ? route.abort() : route.continue(),
+    );
+    await other.visit('topics');
+    await other.logIn('admin', 'admin-secret');
+    await other.press('Log out');
+    await other.see('Log in as a user');
+  });
+
   test('a link leads through the login, which outlasts a reload', async () => {
     await ui.visit('topics');
     await ui.logIn('admin', 'wrong');
