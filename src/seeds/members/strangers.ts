@@ -26,7 +26,8 @@ export function rejectVoter(
   const member = image.nodes.get(id);
   if (member?.directoryId !== directoryId || !member.isController || member.state === MemberState.JOINING) {
     return (
-      `Node ${id} cannot become a voter: the cluster has a secret, and the node has not joined it as a controller. Start it ` +
+      `Node ${id} cannot become a voter: the cluster has a secret, and the node has not joined it as a controller. ` +
+      `If it is a broker, first move its records away with 'millrace broker drain ${id}'. Then start it ` +
       `with millrace.seeds, with millrace.cluster.secret or a token, and with empty log directories. ${advice}`
     );
   }
