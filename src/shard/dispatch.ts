@@ -15,6 +15,7 @@ import { fitsIntoHeap } from './heap_check.ts';
 import { HeartbeatQueue } from './heartbeat_queue.ts';
 import type { Responses } from './network/responses.ts';
 import type { AppendRouter } from './append_routing.ts';
+import { LateRequests } from './late_requests.ts';
 import { LoginWork } from './login_work.ts';
 import { PAUSED_FOR_THROTTLE, type Connection } from './network/connection.ts';
 import type { Connections } from './network/connections.ts';
@@ -47,6 +48,7 @@ export class Dispatcher {
   readonly #threads: Pick<Threads, 'heap'>;
   readonly #reader: ByteReader;
   readonly #loginWork: LoginWork;
+  readonly #lateRequests: LateRequests;
   readonly #heartbeats = new HeartbeatQueue<Connection>();
   readonly #header = new RequestHeader();
   /** Connections whose next Produce request waits until another shard returns credit. */
@@ -81,6 +83,7 @@ export class Dispatcher {
     this.#stage = stage;
     this.#threads = threads;
     this.#loginWork = new LoginWork(requests.clock);
+    this.#lateRequests = new LateRequests(connections, requests.clock);
     const { kernels } = requests;
     this.#reader = new ByteReader((bytes, start, end) => kernels.decodeText(bytes, start, end));
   }
@@ -90,6 +93,11 @@ export class Dispatcher {
     return this.#heartbeats.hasWaiting || this.#hasMemoryAgain;
   }
 
+  /** Whether a request about a transaction may have begun in this turn. */
+  get hasBegunTransactional(): boolean {
+    return this.#lateRequests.hasAdmitted;
+  }
+
   get #hasMemoryAgain(): boolean {
     if (this.#withoutRoom.size > 0 && this.#withoutRoom.keys().some((limit) => this.#hasRoom(limit))) return true;
     return this.#withoutSpace.size > 0 && !this.#buffers.isOverdrawn;
@@ -97,6 +105,7 @@ export class Dispatcher {
 
   /** Begins requests of every connection that has some queued. */
   run(): void {
+    this.#lateRequests.beginTurn(this.#requests.nowMs);
     // Paused requests come first, or new ones could use up the codecs in every turn.
     this.#requests.codecs.beginTurn();
     this.#loginWork.beginTurn();
@@ -169,6 +178,7 @@ export class Dispatcher {
       if (!isLogin && this.#waitsForHeap(connection, apiKey, length)) return;
       if (this.#waitsFor(requestsMaxFor(apiKey), connection)) return;
       connection.lacksRoomSinceMs = Infinity;
+      if (!isProduce && !this.#lateRequests.admit(connection, apiKey)) return;
       const isHeartbeat = apiKey === ApiKey.ConsumerGroupHeartbeat || apiKey === ApiKey.StreamsGroupHeartbeat;
       if (isHeartbeat && !this.#heartbeats.admit(connection)) return;
       const mustWait = begun === REQUESTS_A_TURN || (isLogin && this.#loginWork.isTurnUsed);

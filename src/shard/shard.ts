@@ -270,6 +270,8 @@ export class Shard implements ChannelHandler {
     this.#dispatcher.isWithdrawn = this.#published.isWithdrawn;
     this.#dispatcher.run();
     this.#requests.continueSteps();
+    // If a write hangs, the calls of such a request would otherwise leave after its client has gone on.
+    if (this.#dispatcher.hasBegunTransactional) memory.flush();
     memory.stage.enter(LOG);
     this.#links.tick(nowMs);
     this.#coordinators.tick(nowMs);

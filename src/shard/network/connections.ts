@@ -102,6 +102,10 @@ export class Connections {
     return this.#open.size;
   }
 
+  all(): Iterable<Connection> {
+    return this.#open.values();
+  }
+
   /** Returns a connection that has not closed yet. */
   byId(id: number): Connection | undefined {
     return this.#open.get(id);

@@ -1,0 +1,78 @@
+import type { Clock } from '../port/clock.ts';
+import { ApiKey } from '../protocol/api_keys.ts';
+import type { Connection } from './network/connection.ts';
+import type { Connections } from './network/connections.ts';
+
+/**
+ * Drops the requests about transactions that their clients gave up while this shard was blocked. Such a client has closed its
+ * connection, and has gone on through another shard. In the old protocol, its request would now hit a later transaction.
+ *
+ * The end of a connection is read only after the request. So after a block, the first such request of each connection waits.
+ */
+export class LateRequests {
+  readonly #connections: Connections;
+  readonly #clock: Clock;
+  /** The connections that were open during a block. */
+  readonly #suspects = new WeakMap<Connection, 'unchecked' | 'waiting' | 'waited'>();
+  /** When the shard last ran. Infinity if it had no connections, because it may then sleep for any time. */
+  #seenMs = Infinity;
+  /** Whether a request about a transaction was admitted in this turn. */
+  hasAdmitted = false;
+
+  constructor(connections: Connections, clock: Clock) {
+    this.#connections = connections;
+    this.#clock = clock;
+  }
+
+  beginTurn(nowMs: number): void {
+    this.hasAdmitted = false;
+    this.#lookForBlock(nowMs);
+  }
+
+  /** Returns whether the next request of the connection may begin. If not, the connection is closed, or runs again later. */
+  admit(connection: Connection, apiKey: number): boolean {
+    if (!OF_TRANSACTIONS.has(apiKey)) return true;
+    // The shard may have been blocked earlier in this turn.
+    this.#lookForBlock(this.#clock.monotonicMs());
+    const state = this.#suspects.get(connection);
+    if (state === 'unchecked') this.#awaitEnd(connection);
+    if (state === 'unchecked' || state === 'waiting') return false;
+    if (this.#suspects.delete(connection) && connection.hasEnded) {
+      this.#connections.drop(connection, GIVEN_UP);
+      return false;
+    }
+    this.hasAdmitted = true;
+    return true;
+  }
+
+  #lookForBlock(nowMs: number): void {
+    if (nowMs - this.#seenMs > BLOCK_MS) {
+      for (const connection of this.#connections.all()) {
+        // A request waits only once. Otherwise it would never begin on a disk that blocks each turn.
+        if (!this.#suspects.has(connection)) this.#suspects.set(connection, 'unchecked');
+      }
+    }
+    this.#seenMs = this.#connections.size > 0 ? nowMs : Infinity;
+  }
+
+  #awaitEnd(connection: Connection): void {
+    this.#suspects.set(connection, 'waiting');
+    this.#clock.schedule(WAIT_MS, () => {
+      this.#suspects.set(connection, 'waited');
+      this.#connections.run(connection);
+    });
+  }
+}
+
+const OF_TRANSACTIONS: ReadonlySet<number> = new Set([
+  ApiKey.InitProducerId,
+  ApiKey.AddPartitionsToTxn,
+  ApiKey.AddOffsetsToTxn,
+  ApiKey.EndTxn,
+  ApiKey.WriteTxnMarkers,
+  ApiKey.TxnOffsetCommit,
+]);
+/** A shard with connections takes a turn each second, to look for idle ones. */
+const BLOCK_MS = 2000;
+const WAIT_MS = 50;
+const GIVEN_UP = 'its client gave up a request about a transaction while this shard was blocked';

@@ -1,0 +1,62 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import * as wire from '../../processes/transaction_exchanges.ts';
+import { SimClientConnection } from '../clients/sim_client.ts';
+import { SimNetwork } from '../ports/sim_network.ts';
+import { SimThread } from '../ports/sim_thread.ts';
+import { clientPort } from '../product.ts';
+import { TOPIC, TransactionScenario } from './transaction_scenario.ts';
+
+const COORDINATOR = 2;
+/** A partition whose owner is not the shard of the coordinator. */
+const OF_OTHER_SHARD = 1;
+
+function ignore(): void {}
+
+/** Opens a connection for each request. Then blocks the coordinator's shards, and sends the requests. */
+function sendToBlocked(
+  scenario: TransactionScenario,
+  blockMs: number,
+  exchanges: wire.Exchange[],
+): SimClientConnection[] {
+  const { world, internet } = scenario;
+  const { host, process } = scenario.node(COORDINATOR);
+  const network = new SimNetwork(internet.host('teller'), new SimThread(world, 'teller'));
+  const target = { host: host.name, port: clientPort };
+  const events = { opened: ignore, closed: ignore };
+  const connections = exchanges.map(() => new SimClientConnection(world, network, target, 'teller', events));
+  world.runFor(100);
+  for (const shard of process!.threads.slice(1)) shard.stall(blockMs);
+  for (const [at, { call, body }] of exchanges.entries()) connections[at]!.send(call, body, ignore, ignore);
+  return connections;
+}
+
+for (const givesUp of [true, false]) {
+  test(`a shard that was blocked ${givesUp ? 'drops an abort that its client gave up' : 'executes an awaited abort'} (I7)`, () => {
+    using scenario = new TransactionScenario();
+    const producer = scenario.init('teller', 1);
+    scenario.write(producer, 'first');
+    const [connection] = sendToBlocked(scenario, 3000, [wire.ending(producer, false)]);
+    scenario.world.runFor(1000);
+    if (givesUp) connection!.close();
+    scenario.world.runFor(3000);
+    assert.equal(scenario.settledState(producer), givesUp ? 'Ongoing' : 'CompleteAbort');
+  });
+}
+
+test('a write that hangs does not hold back the aborts that began in its turn (I7)', () => {
+  using scenario = new TransactionScenario({ replicas: [[COORDINATOR], [COORDINATOR]] });
+  const node = scenario.node(COORDINATOR);
+  const producers = Array.from({ length: 8 }, (_, at) => scenario.init(`teller-${at}`, 1));
+  const countStates = (): number => scenario.stored(node, wire.TRANSACTIONS).flatMap(({ records }) => records).length;
+  for (const producer of producers) scenario.write(producer, 'first', [OF_OTHER_SHARD]);
+  const before = countStates();
+  const aborts = producers.map((producer) => wire.ending(producer, false));
+  const writes = producers.map(() => scenario.producing(null, OF_OTHER_SHARD, ['key', 'value']));
+  sendToBlocked(scenario, 100, [...aborts, ...writes]);
+  node.disk.faults.arm({ operations: ['write'], path: TOPIC, effect: { kind: 'stall', milliseconds: 3000 } });
+  let during = 0;
+  scenario.world.schedule(2000, () => (during = countStates()));
+  scenario.world.runFor(4000);
+  assert.equal(during - before, aborts.length);
+});
