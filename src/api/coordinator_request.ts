@@ -190,9 +190,11 @@ function coordinatorOf(
 ): { readonly thread: number; readonly header: CallHeader } {
   const topic = host.image.topicByName(kind.route === 'transaction coordinator' ? TRANSACTIONS_TOPIC : OFFSETS_TOPIC);
   const slot = topic === undefined ? -1 : topic.slotOf(coordinatorPartition(key, topic.partitionCount));
-  if (slot < 0 || !host.table.placement(slot, placement) || placement.state !== replicaState.leader) {
-    // This node does not coordinate the key. Any shard can encode this error as a response of the API.
-    return { thread: SOME_SHARD, header: clientCall(kind, client, { apiVersion }) };
+  // While a write of the owner hangs, only the metadata shows that the partition has a successor.
+  const isElected = slot >= 0 && host.columns.leaderOf(slot) === host.node.nodeId;
+  if (!isElected || !host.table.placement(slot, placement) || placement.state !== replicaState.leader) {
+    // This node does not coordinate the key. This shard encodes the error itself, because a disk may block any other.
+    return { thread: host.thread, header: clientCall(kind, client, { apiVersion }) };
   }
   const { owner, rowEpoch } = placement;
   return { thread: owner, header: clientCall(kind, client, { apiVersion, slot, rowEpoch }) };
@@ -200,5 +202,4 @@ function coordinatorOf(
 
 /** Shared by all calls, because it is only used within one function call. */
 const placement = new RowPlacement();
-const SOME_SHARD = 1;
 const BEFORE_LEADING = new Set<number>([replicaState.recovering, replicaState.opening, replicaState.follower]);

@@ -36,6 +36,8 @@ import type { ClientTelemetry } from './telemetry/client_telemetry.ts';
 export interface HostView {
   /** Number of shards. Their threads are numbered from 1. */
   readonly shards: number;
+  /** Number of this shard's thread. */
+  readonly thread: number;
   readonly clock: Clock;
   readonly kernels: Kernels;
   readonly log: Log;

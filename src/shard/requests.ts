@@ -53,7 +53,6 @@ export interface RequestsOptions extends HostView {
   readonly tracer: RequestTracer | null;
   readonly timing: RequestTiming;
   readonly stage: StageWriter;
-  readonly thread: number;
   readonly arena: Arena;
   readonly diskThrottles: DiskThrottles;
   readonly connections: Connections;
@@ -75,6 +74,7 @@ export class Requests implements ApiHost, AppendSink {
   readonly handlers = new ApiHandlers();
   readonly memory = new RequestMemory();
   readonly shards: number;
+  readonly thread: number;
   readonly clock: Clock;
   readonly kernels: Kernels;
   readonly log: Log;
@@ -126,6 +126,7 @@ export class Requests implements ApiHost, AppendSink {
   constructor(options: RequestsOptions) {
     this.#options = options;
     this.shards = options.shards;
+    this.thread = options.thread;
     this.clock = options.clock;
     this.kernels = options.kernels;
     this.log = options.log;
@@ -343,7 +344,7 @@ export class Requests implements ApiHost, AppendSink {
     request.frameUsers++;
     this.memory.ofAppends.freeBytes -= APPEND_BYTES;
     if (this.shards > 1) (request.origin as Connection).majority.add(owner);
-    if (owner === this.#options.thread) {
+    if (owner === this.thread) {
       const { appends, arena } = this.#options;
       appends.appendHere(
         slot,

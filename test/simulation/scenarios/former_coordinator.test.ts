@@ -121,3 +121,21 @@ test('a former group coordinator does not say that a topic is unknown, because i
   scenario.world.runFor(NOTICE_MS);
   assert.equal(fetched().errorCode, ErrorCode.NOT_COORDINATOR);
 });
+
+for (const shard of [1, 2]) {
+  test(`a former coordinator whose shard ${shard} is blocked sends clients to its successor`, () => {
+    using scenario = new TransactionScenario({ replicas: [[2, 3, 4]] });
+    const former = scenario.node(FORMER);
+    scenario.commitOffsets(null, { 0: 7 });
+    former.process!.threads[shard]!.stall(600_000);
+    for (const exchange of [wire.fetchingOffsets(GROUP, true), wire.initializing('writer', 60_000)]) {
+      scenario.until('another broker coordinates', () => scenario.leader(exchange.topic) !== former);
+      scenario.world.runFor(1000);
+      // The blocked shard gets some of the connections.
+      const sent = Array.from({ length: 16 }, () => scenario.send<wire.Outcome>(exchange, former));
+      scenario.world.runFor(1000);
+      const errorCodes = new Set(sent.flatMap(({ result }) => result?.errorCode ?? []));
+      assert.deepEqual([...errorCodes], [ErrorCode.NOT_COORDINATOR]);
+    }
+  });
+}
