@@ -83,8 +83,7 @@ export function resolveConfig(sources: ConfigSources): ResolvedConfig {
     } else if (ofListener !== null) {
       const setting = readSetting({ ...ofListener.base, name: entry.name }, entry, findings);
       if (setting !== null) listenerSettings.set(ofListener.normalisedName, setting);
-      if (ofListener.hasEffect) warnOfUnknownMechanism(entry, ofListener.base, findings);
-      else withoutEffect.add(entry.name);
+      if (!ofListener.hasEffect) withoutEffect.add(entry.name);
     } else if (pluginNames.test(entry.name)) {
       if (!entry.name.startsWith('config.providers.')) withoutEffect.add(entry.name);
     } else {
@@ -105,7 +104,7 @@ export function resolveConfig(sources: ConfigSources): ResolvedConfig {
   const start = { newClusterId, isInImage: imageRootOf(sources.environment) !== null, commandArguments, jaasFile };
   const node = buildNodeConfig(values, sources.machine, start, findings);
   if (node !== null) checkLockOut(values, node, findings);
-  warnOfMissingListeners(values, listenerSettings, node, findings);
+  warnOfUnknownPrefixes(values, listenerSettings, node, findings);
   for (const entry of written.values()) {
     const key = findBrokerKey(entry.name);
     // The value of an unknown key may be a password.
@@ -236,7 +235,7 @@ function readSetting(key: ConfigKey, entry: ConfigEntry, findings: Findings): St
 }
 
 /** @param base the key behind `listener.name.<listener>.`, or behind `listener.name.<listener>.<mechanism>.` */
-function warnOfUnknownMechanism({ name, origin }: ConfigEntry, base: ConfigKey, findings: Findings): void {
+function warnOfUnknownMechanism({ key: { name }, origin }: StoredConfig, base: ConfigKey, findings: Findings): void {
   const mechanism = name.slice(0, -base.name.length).split('.')[3]!;
   if (mechanism === '' || MECHANISM_CLASSES.has(mechanism.toUpperCase())) return;
   findings.warnings.push(`${name} (${origin.place}) has no effect, because ${mechanism} is not ${KNOWN_MECHANISMS}`);
@@ -278,24 +277,29 @@ function officialVariable(variable: string): string | null {
   return official === variable ? null : official;
 }
 
-function warnOfMissingListeners(
+/** Warns of each key whose prefix names an unknown listener, or else an unknown mechanism. */
+function warnOfUnknownPrefixes(
   values: ConfigValues,
   listenerSettings: ReadonlyMap<string, StoredConfig>,
   node: NodeConfig | null,
   findings: Findings,
 ): void {
-  if (node === null) return;
   // The configs of a listener also say how this node connects to that listener of other nodes.
-  const ofOthers = [node.interBrokerListener, ...values.list('controller.listener.names')];
-  const own = node.listeners.map((listener) => listener.name);
+  const ofOthers = [node?.interBrokerListener ?? '', ...values.list('controller.listener.names')];
+  const own = node?.listeners.map(({ name }) => name) ?? values.list('listeners').map((text) => text.split(':')[0]!);
   const isHttps = values.boolean('millrace.http.tls.enable');
   for (const [normalisedName, setting] of listenerSettings) {
     const { listener, base, hasEffect } = readListenerKey(normalisedName)!;
     const names = /^(?:sasl|ssl)\./.test(base.name) ? [...own, ...ofOthers] : own;
     const isForHttps = listener === HTTP_LISTENER.toLowerCase() && base.name.startsWith('ssl.');
-    if (isForHttps && isHttps) continue;
-    if (!hasEffect || names.some((name) => name.toLowerCase() === listener)) continue;
+    if (!hasEffect || (isForHttps && isHttps)) continue;
     const variable = officialVariable(setting.origin.place);
+    // After errors not all listeners are known, so only a misspelled variable shows that its listener is wrong.
+    const hasListener = names.some((name) => name.toLowerCase() === listener) || (node === null && variable === null);
+    if (hasListener) {
+      warnOfUnknownMechanism(setting, base, findings);
+      continue;
+    }
     const why = isForHttps
       ? 'millrace.http.tls.enable is not true'
       : `its listener is not in listeners (${values.list('listeners').join(', ')})`;

@@ -90,6 +90,15 @@ test('a variable that lacks the underscore of a listener is named with it', () =
   }
 });
 
+test('the second half of a listener in a variable is not taken for a mechanism', () => {
+  const environment = { KAFKA_LISTENER_NAME_SASL_SSL_SASL_ENABLED_MECHANISMS: 'PLAIN' };
+  for (const file of ['', 'listeners=SASL_SSL://:9092']) {
+    const warnings = resolveFile(file, { environment }).warnings.filter((text) => text.includes('no effect'));
+    equal(warnings.length, 1);
+    match(warnings[0]!, /set KAFKA_LISTENER_NAME_SASL__SSL_/);
+  }
+});
+
 test("the variables of Kafka's image name stores, and files with their passwords", () => {
   const environment = {
     KAFKA_SSL_KEYSTORE_FILENAME: 'keys.jks',
