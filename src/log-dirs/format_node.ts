@@ -53,7 +53,7 @@ export function formatNode(
   if (typeof initialControllers === 'string') return initialControllers;
   const choice = chooseFeatures(request.releaseVersion, request.features, !config.quorum.hasStaticVoters);
   if (typeof choice === 'string') return choice;
-  const credentials = readCredentials(ports, config, request, choice.metadataVersion);
+  const credentials = readCredentials(ports, request, choice.metadataVersion);
   if (typeof credentials === 'string') return credentials;
 
   const inspected = inspectDirectories(ports, directoriesOf(config));
@@ -67,6 +67,9 @@ export function formatNode(
   if (known.length > 0 && !request.ignoreFormatted) {
     return `Log directory ${known[0]!.path} is already formatted. Use --ignore-formatted to skip such directories.`;
   }
+  const storesCredentials = empty.some(({ path }) => path === config.storage.metadataDirectory);
+  const unset = storesCredentials ? findUnsetPassword(config, request) : null;
+  if (unset !== null) return unset;
 
   const facts: FormatFacts = {
     clusterId: request.clusterId ?? known[0]?.meta?.clusterId ?? config.newClusterId ?? newUuid(ports.entropy),
@@ -136,23 +139,25 @@ function readVoters(
   return `--initial-controllers must contain this node, ${nodeId}. If it joins later, use --no-initial-controllers.`;
 }
 
+function findUnsetPassword({ listeners }: NodeConfig, { addScram }: FormatRequest): string | null {
+  // Such a node gets only a warning, because start scripts for a Millrace without logins must keep working.
+  if (listeners.every(({ sasl, tls }) => sasl === null && tls === null)) return null;
+  const problem = addScram.map(unsetPasswordProblem).find((one) => one !== null);
+  return problem === undefined ? null : `${problem}; if it comes from a variable, set that and use double quotes`;
+}
+
 function readCredentials(
   ports: StoragePorts & { readonly digests: Digests },
-  { listeners }: NodeConfig,
   { addScram }: FormatRequest,
   metadataVersion: number,
 ): readonly MetadataRecord[] | string {
   if (addScram.length > 0 && metadataVersion < METADATA_VERSION_OF.scram) {
     return `--add-scram needs metadata.version ${metadataVersionName(METADATA_VERSION_OF.scram)} or later`;
   }
-  // Other nodes get only a warning, because start scripts for a Millrace without logins must keep working.
-  const isSecured = listeners.some(({ sasl, tls }) => sasl !== null || tls !== null);
   const records: MetadataRecord[] = [];
   for (const option of addScram) {
     const record = scramRecordOf(ports, ports.digests, option);
     if (typeof record === 'string') return record;
-    const problem = isSecured ? unsetPasswordProblem(option) : null;
-    if (problem !== null) return `${problem}; if it comes from a variable, set that and use double quotes`;
     records.push(record);
   }
   return records;

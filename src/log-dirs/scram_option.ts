@@ -36,7 +36,7 @@ export function scramRecordOf(ports: StoragePorts, digests: Digests, option: str
 
 /** Returns what is unsafe about valid values of `--add-scram`. */
 export function scramWarnings(options: readonly string[]): string[] {
-  const problems = options.flatMap((option) => unsetPasswordProblem(option) ?? []);
+  const problems = options.flatMap((option) => unsetPasswordProblem(option) ?? variableProblem(option) ?? []);
   if (options.some(hasLostCharacters)) problems.push('--add-scram is not in UTF-8, so other passwords may fit too');
   return problems.map((problem) => `${problem}; use millrace user set-password`);
 }
@@ -51,11 +51,19 @@ export function unsetPasswordProblem(option: string): string | null {
   return `--add-scram: the password of ${fields.get('name')} is ${fault}, so anybody could log in`;
 }
 
+/** Returns a message if the password is `$NAME`, `$(NAME)` or `''`. These may be meant, so they are not refused. */
+function variableProblem(option: string): string | null {
+  const fields = readFields(option);
+  if (typeof fields === 'string' || !/^(?:\$[a-z_]\w*|\$\(.+\)|'')$/i.test(fields.get('password') ?? '')) return null;
+  return `--add-scram: the password of ${fields.get('name')} looks like a variable that was not replaced, and is stored as written`;
+}
+
 function readFields(option: string): ReadonlyMap<string, string> | string {
   const inside = /^\[(.*)\]$/s.exec(option.slice(option.indexOf('=') + 1).trim())?.[1];
   if (inside === undefined) return `the part after '=' must be in brackets, as in ${EXAMPLE}`;
   const fields = new Map<string, string>();
-  for (const match of inside.matchAll(/([^,"]|"[^"]*")+/g)) {
+  // A quote without a partner belongs to the value, as in Kafka.
+  for (const match of inside.matchAll(/("[^"]*"|[^,])+/g)) {
     const part = match[0];
     const equals = part.indexOf('=');
     const name = part.slice(0, Math.max(0, equals)).trim();

@@ -292,6 +292,16 @@ test('refuses malformed credentials, and never repeats a password', () => {
   format(storageMachine(), { addScram: ['SCRAM-SHA-256=[name="a, b",password="x,=]y"]'] });
 });
 
+test('a lone quote is a part of the password', () => {
+  const stored = (password: string) => {
+    const machine = storageMachine();
+    format(machine, { addScram: [`SCRAM-SHA-256=[name=a,password=${password},salt=YWJj]`] });
+    return bytesAt(machine.disk, zeroCheckpointPath('/a')).join();
+  };
+  equal(stored('"ab"'), stored('ab'));
+  equal(new Set(['ab', 'ab"', 'a"b', '"ab'].map(stored)).size, 4);
+});
+
 test('formats dates like Java', () => {
   for (const wallMs of [0, 951_782_399_000, 951_782_400_000, 1_795_262_855_681, 4_107_542_400_000]) {
     const [weekday, day, month, year, time] = new Date(wallMs).toUTCString().replace(',', '').split(' ');

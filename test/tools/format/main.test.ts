@@ -78,5 +78,15 @@ test('an empty password or a placeholder is refused with SASL, and otherwise war
     const warned = await run(command);
     deepEqual(warned.request, { kind: 'end', exitCode: 0 });
     match(warned.complained, /warning: .*anybody could log in/);
+    const skipped = await run([...command, ...sasl, '--ignore-formatted']);
+    deepEqual(skipped.request, { kind: 'end', exitCode: 0 });
+  }
+});
+
+test('a password that looks like a variable is warned of', async () => {
+  for (const [at, password] of ['pa$s', '$PASSWORD', '$(PASSWORD)', "''"].entries()) {
+    const user = `SCRAM-SHA-256=[name=a,password=${password}]`;
+    const { complained } = await run(['format', '-d', join(directory, `variable-${at}`), '--add-scram', user]);
+    deepEqual(complained.includes('looks like a variable'), at > 0);
   }
 });
