@@ -23,6 +23,10 @@ test('no log directory can be in a /tmp that systemd deletes at each stop', () =
   match(unit, /^ProtectSystem=strict$/m);
 });
 
+test('the unit waits for a volume at the default log directory', () => {
+  match(readText('deploy/systemd/millrace.service'), /^RequiresMountsFor=\/var\/lib\/millrace\/data$/m);
+});
+
 test('Kerberos has a writable place for its replay cache under the unit and in a read-only container', () => {
   match(readText('deploy/systemd/millrace.service'), /^RuntimeDirectory=(\w+)\nEnvironment=KRB5RCACHEDIR=\/run\/\1$/m);
   match(readText('deploy/container/Dockerfile'), /^ENV .*\bKRB5RCACHEDIR=\/dev\/shm\b/m);
