@@ -13,6 +13,7 @@ import { missingPermission } from './cluster_permission.ts';
 import { visibleTo } from './denials.ts';
 import { isPermittedHere } from './forwarded_call.ts';
 import { RESPONSE_TOO_LARGE, type ApiHandler, type ApiHost } from './host.ts';
+import { isLeader } from './leader_check.ts';
 import type { Request } from './request.ts';
 import { respondInSteps, responseSteps } from './stepped_response.ts';
 
@@ -100,7 +101,7 @@ function addReplica(topic: Described, partition: number, slot: number, row: RowS
     if (bytes === null) continue;
     topic.replicaBytes += bytes;
     const { logStartOffset, lastStableOffset, highWatermark } = row;
-    if (row.state === replicaState.leader && highWatermark >= row.leaderEpochStartOffset) {
+    if (isLeader(row, host) && highWatermark >= row.leaderEpochStartOffset) {
       topic.leaderBytes += bytes;
       topic.led.push({ partition, logStartOffset, lastStableOffset, highWatermark });
     }

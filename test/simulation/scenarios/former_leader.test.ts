@@ -12,6 +12,7 @@ import {
   alterPartitionReassignmentsRequest,
   alterPartitionReassignmentsResponse,
 } from '../../../src/protocol/schema/45_alter_partition_reassignments.ts';
+import { DESCRIBE_TRAFFIC } from '../../../src/protocol/schema/millrace/20014_describe_traffic.ts';
 import * as wire from '../../processes/transaction_exchanges.ts';
 import { askNode } from '../clients/single_request.ts';
 import { TOPIC, TransactionScenario } from './transaction_scenario.ts';
@@ -172,6 +173,8 @@ test('a former leader whose sync hangs sends consumers to its successor', () => 
   assert.equal(errorAt(scenario, 2), NOT_LEADER_OR_FOLLOWER);
   assert.equal(errorOfEnd(scenario, TOPIC), NOT_LEADER_OR_FOLLOWER);
   assert.equal(waiting.result?.errorCode, NOT_LEADER_OR_FOLLOWER);
+  const { topics } = askNode(scenario, former, { ...DESCRIBE_TRAFFIC, version: 0 }, {});
+  assert.deepEqual(topics.find(({ name }) => name === TOPIC)!.led, []);
 });
 
 test('a former leader does not take the batch of a later transaction for a retry (I7)', () => {
