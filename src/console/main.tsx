@@ -4,6 +4,7 @@ import type { SessionState } from '../admin/shapes/session.ts';
 import { Frame } from './frame/frame.tsx';
 import { Gate, Login } from './frame/login.tsx';
 import { Loaded } from './parts/loaded.tsx';
+import { apiEvents } from './state/api.ts';
 import { useQuery } from './state/query.ts';
 import { Session } from './state/session.ts';
 import { stored } from './state/stored.ts';
@@ -26,4 +27,10 @@ function Console(): VNode {
 }
 
 document.documentElement.dataset.theme = stored('theme') ?? 'system';
-render(<Console />, document.getElementById('console')!);
+const root = document.getElementById('console')!;
+render(<Console />, root);
+// Views keep their data while the node is silent, so a logout discards them.
+apiEvents.addEventListener('logout', () => {
+  render(null, root);
+  render(<Console />, root);
+});

@@ -2,10 +2,10 @@
 import type { ComponentChildren as Children, VNode } from 'preact';
 import { useEffect, useErrorBoundary, useLayoutEffect, useState } from 'preact/hooks';
 
-import { openDialog, Overlays, toast } from '../parts/dialog.tsx';
+import { openDialog, Overlays } from '../parts/dialog.tsx';
 import { Empty, View } from '../parts/layout.tsx';
 import { Name } from '../parts/text.tsx';
-import { keepSessionKey, remove } from '../state/api.ts';
+import { logOut } from '../state/api.ts';
 import { linkTo, usePlace } from '../state/place.ts';
 import { useSession } from '../state/session.ts';
 import { useStored } from '../state/stored.ts';
@@ -80,11 +80,6 @@ function Account(): VNode {
   const { isSecured, principal, expiresMs, nodeId, isReadOnly } = useSession();
   const [theme, setTheme] = useStored('theme', THEMES[0]);
   useEffect(() => void (document.documentElement.dataset.theme = theme), [theme]);
-  // Without its key, this browser is logged out even if the node has not heard of it.
-  const logOut = (): void =>
-    void remove('/session')
-      .catch((error: Error) => toast(error.message))
-      .finally(() => keepSessionKey(''));
   return (
     <div class="account">
       <small>

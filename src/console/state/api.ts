@@ -6,7 +6,7 @@ import { store, stored } from './stored.ts';
 /** A node gives up on a request after 25 seconds. One that is silent for longer hangs. */
 const RESPONSE_MS_MAX = 30_000;
 
-/** Tells of `changed` after a change by this user, and of `session` when the login may have begun or ended. */
+/** Tells of `changed` after a change by this user, of `session` when the login may have begun or ended, and of `logout`. */
 export const apiEvents = new EventTarget();
 
 export class ApiError extends Error {
@@ -70,6 +70,13 @@ export async function* stream<Data>(path: string, body: object, signal: AbortSig
 export function keepSessionKey(key: string): void {
   store('session', key);
   apiEvents.dispatchEvent(new Event('session'));
+}
+
+/** Logs out at once, because the user may close the tab before the node responds. Without its key, the cookie is useless. */
+export function logOut(): void {
+  call('/session', { method: 'DELETE', keepalive: true }).catch(() => {});
+  store('session', '');
+  apiEvents.dispatchEvent(new Event('logout'));
 }
 
 async function call<Data>(path: string, options: RequestInit): Promise<Data> {

@@ -100,6 +100,17 @@ describe('the console of a cluster', { skip }, () => {
     await other.see('Log in as a user');
   });
 
+  test('a logout does not wait for a silent node', async () => {
+    await using other = await ConsolePage.open(cluster.nodes[0].httpUrl!);
+    await other.visit('topics');
+    await other.logIn('admin', 'admin-secret');
+    await other.see('User:admin on node 1');
+    await other.page.route('**/api/**', () => {});
+    await other.press('Log out');
+    equal(await other.page.getByText('User:admin').count(), 0);
+    await (await other.newTab()).visit('topics', 'Log in as a user');
+  });
+
   test('a link leads through the login, which outlasts a reload', async () => {
     await ui.visit('topics');
     await ui.logIn('admin', 'wrong');
