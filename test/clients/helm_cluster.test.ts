@@ -175,6 +175,12 @@ test('the chart', options, async (t) => {
       await own.stop();
     });
 
+    await step('does not install without logins over the volumes of a release that had them', async () => {
+      equal((await runHelm(plane.directory, ['uninstall', 'own'])).code, 0);
+      const open = new Release(plane, pods, 'own', { ports, config, replicas: 2, seeds: 1 });
+      match((await open.attempt({})).output, /a former release had security.mode=certificates/);
+    });
+
     await step('runs without security, and gets it after a full stop', async () => {
       const plain = new Release(plane, pods, 'plain', { ports, config, replicas: 1, seeds: 1 });
       await plain.apply();

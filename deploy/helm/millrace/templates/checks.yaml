@@ -65,3 +65,10 @@
     {{- fail (printf "the cluster runs with security.mode=%s; the only change is from none to secure, while the StatefulSet is scaled to 0" $runningMode) -}}
   {{- end -}}
 {{- end -}}
+{{- if and (not $running) (eq $security.mode "none") -}}
+  {{- $wanted := printf "%s-wanted" (include "millrace.name" .) -}}
+  {{- $formerMode := dig "data" "security-mode" "none" (lookup "v1" "ConfigMap" .Release.Namespace $wanted) -}}
+  {{- if ne $formerMode "none" -}}
+    {{- fail (printf "a former release had security.mode=%s, and its volumes must not be served without logins; set that mode again, or delete the ConfigMap %s if the volumes are gone" $formerMode $wanted) -}}
+  {{- end -}}
+{{- end -}}

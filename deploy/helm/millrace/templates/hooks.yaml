@@ -11,6 +11,8 @@ metadata:
     helm.sh/hook-delete-policy: before-hook-creation
 data:
   replicas: {{ quote $replicas }}
+  # Like the volumes, this ConfigMap outlasts the release. The next install checks its mode against it.
+  security-mode: {{ .Values.security.mode }}
 ---
 {{- /*
 A rollback runs the hooks as they were rendered for its revision, so the Job itself decides whether the cluster shrinks. If it
