@@ -9,7 +9,7 @@ import { bugIn, replaceMethod, type PlantedBug } from '../planted/planted_bug.ts
 const bug = bugIn('stalls');
 
 export const stallBugs: readonly PlantedBug[] = [
-  bug('fetch-outlives-leader', 22, 'a fetch that has waited reads on under a later leader', /^I3 a fetch/, () =>
+  bug('fetch-outlives-leader', 11, 'a fetch that has waited reads on under a later leader', /^I3 a fetch/, () =>
     misleadReading((plan, { table }) => ({
       table: overlaid(table, {
         snapshot: (slot, row) => {
@@ -29,7 +29,7 @@ export const stallBugs: readonly PlantedBug[] = [
   ),
   bug(
     'plan-outlives-truncation',
-    13,
+    48,
     'compaction overlooks a truncation during its flush',
     /^I7 a consumer misses/,
     () =>
