@@ -21,6 +21,7 @@ import { Descriptions, notFound } from '../assigned/descriptions.ts';
 import { rejection, type Rejection } from '../assigned/group_rules.ts';
 import { Members, type MembersOptions } from '../assigned/members.ts';
 import { DROPPED_UNCONFIRMED, REPORT_NEEDED } from '../assigned/refusals.ts';
+import { Reminders } from '../assigned/reminders.ts';
 import type { Cause } from '../rebalance_history.ts';
 import { describedConsumers, type DescribedConsumers } from './consumer_description.ts';
 import type { ConsumerGroup } from './consumer_group.ts';
@@ -29,7 +30,6 @@ import { consumerTargets, type ConsumerTargetsOptions } from './consumer_targets
 import { DroppedTopics } from './dropped_topics.ts';
 import { Expressions, type ExpressionsOptions } from './expressions.ts';
 import { checkHeartbeat, isComplete, isSameMember, memberAfter } from './heartbeat_request.ts';
-import { Reminders } from './reminders.ts';
 import { expressionOf, hasName, isSameSubscription } from './subscription.ts';
 
 type HeartbeatResponse = Required<Encodable<typeof consumerGroupHeartbeatResponse>>;

@@ -24,6 +24,7 @@ import { rejection, type Rejection } from '../assigned/group_rules.ts';
 import { Members, type MembersOptions } from '../assigned/members.ts';
 import { assignedRecord, type AssignedRecord } from '../assigned/record_kind.ts';
 import { lackOfMemory } from '../assigned/refusals.ts';
+import { Reminders } from '../assigned/reminders.ts';
 import { partitionsFrom } from '../assigned/stored_partitions.ts';
 import type { GroupCluster, TopicCreator } from '../group_cluster.ts';
 import type { Conversions } from '../migration/conversions.ts';
@@ -72,6 +73,7 @@ export class StreamsGroups {
   readonly #options: StreamsGroupsOptions;
   readonly #layouts: Layouts;
   readonly #endpoints: Endpoints;
+  readonly #reminders: Reminders;
   readonly #askedForReport = new WeakSet<CurrentAssignment>();
   readonly #descriptions: Descriptions<StreamsDescription>;
 
@@ -81,6 +83,7 @@ export class StreamsGroups {
     this.#descriptions = new Descriptions(options.writes);
     this.#layouts = new Layouts(cluster, topics);
     this.#endpoints = new Endpoints(options);
+    this.#reminders = new Reminders(options.clock);
     this.members = new Members<StreamsMember, StreamsGroup>(options, {
       settings: (groupId) => cluster.streamsSettings(groupId),
       assign: (group) =>
@@ -189,8 +192,17 @@ export class StreamsGroups {
       endpointInformationEpoch: directory.epoch,
       partitionsByUserEndpoint: directory.served,
     };
-    const needsTasks = hasChanged || mayHaveMissed(before, request.memberEpoch, reported);
-    return needsTasks ? { ...response, ...taskLists(partitionsOf(assigned)) } : response;
+    return this.#needsTasks(beat, before, reported) ? { ...response, ...taskLists(partitionsOf(assigned)) } : response;
+  }
+
+  /** Whether the member's tasks have changed since `before`, or it may have missed them. The caller then sends them. */
+  #needsTasks({ request, group, settings }: Beat, before: CurrentAssignment, reported: Reported): boolean {
+    const current = group.currentOf(request.memberId);
+    const mustSend = current.assigned !== before.assigned || mayHaveMissed(before, request.memberEpoch, reported);
+    if (this.members.confirmations.isConfirmed(current)) return mustSend;
+    if (mustSend) this.#reminders.sent(current);
+    // A late heartbeat, which the client has given up before, can take the response without a failure that the client sees.
+    return mustSend || this.#reminders.isDue(before, current, 2 * settings.heartbeatIntervalMs);
   }
 
   /**

@@ -19,6 +19,22 @@ function twoThreads(app: Application, first: Fields = {}, second: Fields = {}): 
 const warningsOf = ({ machine }: Application) => machine.lines.filter(({ level }) => level === 'warn');
 
 describe('the tasks of a streams group', () => {
+  test('tasks are sent again if a heartbeat that the member had given up has taken the response', () => {
+    const app = new Application();
+    const [a, b] = [app.join('a'), app.join('b')];
+    const noReport = { activeTasks: null, standbyTasks: null, warmupTasks: null };
+    for (const thread of [a, b]) {
+      thread.send();
+      assert.equal(thread.beat(noReport).activeTasks, null);
+      app.machine.pass(10_000);
+      thread.beat(noReport);
+      assert.equal(thread.active.length, 2);
+      thread.beat();
+    }
+    app.machine.pass(10_000);
+    assert.equal(b.beat(noReport).activeTasks, null);
+  });
+
   test('an active task moves only after its holder has given it up', () => {
     const app = new Application();
     const [a, b] = [app.join('a'), app.join('b')];

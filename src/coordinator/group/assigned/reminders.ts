@@ -1,5 +1,5 @@
 import type { Clock } from '../../../port/clock.ts';
-import type { CurrentAssignment } from '../assigned/assignment.ts';
+import type { CurrentAssignment } from './assignment.ts';
 
 interface Doubt {
   sinceMs: number;

@@ -1,6 +1,6 @@
 import { deepEqual, equal } from 'node:assert/strict';
 import { test } from 'node:test';
-import { ConsumerMachine } from './consumer_machine.ts';
+import { ConsumerMachine } from '../consumer/consumer_machine.ts';
 
 test('a member that misses a revocation or a gain within its epoch is told again, until it confirms', () => {
   const groups = new ConsumerMachine().configure({ heartbeatIntervalMs: 1000 });
