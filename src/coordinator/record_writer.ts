@@ -194,10 +194,12 @@ export class RecordWriter<Record> implements RecordSink<Record>, AppendSink {
     }
   }
 
-  /** Ends the writer, because its state is given up. The leader still settles the appended batches. */
+  /** Ends the writer, because its state is given up. Waiting writes get the error, but their batches may still be committed. */
   close(errorCode: ErrorCode): void {
     this.#closure = errorCode;
     this.#expiry.close();
+    // While a sync hangs, the leader would not answer them.
+    for (const settled of this.#replayed.flatMap((batch) => batch.settled.splice(0))) settled(errorCode);
     if (this.#unappended > 0) this.#revertFrom(this.#replayed.length - this.#unappended, errorCode);
   }
 

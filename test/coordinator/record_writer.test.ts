@@ -78,7 +78,7 @@ test('requests get an error after offsets.commit.timeout.ms, but their records c
   deepEqual(writing.taken(), ['a!', '-b']);
 });
 
-test('a closed writer rejects the records that it has not appended, and appends nothing more', () => {
+test('a closed writer answers all waiting writes, and appends nothing more', () => {
   const writing = new Writing();
   writing.write('a');
   writing.writer.flush();
@@ -86,11 +86,11 @@ test('a closed writer rejects the records that it has not appended, and appends 
   writing.taken();
   writing.writer.close(ErrorCode.NOT_LEADER_OR_FOLLOWER);
   writing.write('c');
-  deepEqual(writing.taken(), ['b: 6', 'c: 6']);
+  deepEqual(writing.taken(), ['a: 6', 'b: 6', 'c: 6']);
   writing.writer.flush();
   equal(writing.log.waiting.length, 1);
   writing.log.commitNext();
-  deepEqual(writing.taken(), ['a!', 'a: 0']);
+  deepEqual(writing.taken(), ['a!']);
 });
 
 test('the records of a write are in one batch, or none of them is replayed', () => {
