@@ -6,6 +6,7 @@ import { parseAddress } from './address.ts';
 import { listenerHost, type ListenerOptions } from './default_listeners.ts';
 import { parseEndpoint } from './listeners.ts';
 import type { ConfigEntry, ConfigOrigin } from './origin.ts';
+import type { Findings } from './problems.ts';
 import { BrokenProperties, readProperties } from './properties.ts';
 import { UnreadableFile, type SecretSource } from './secrets.ts';
 
@@ -28,6 +29,18 @@ export function mountedFileOf(root: string | null, files: Files): string | null 
   if (root === null) return null;
   const path = `${root}/mnt/shared/config/server.properties`;
   return exists(path, files) ? path : null;
+}
+
+/**
+ * Refuses a file in place of the defaults of Kafka's image. Kafka reads it only if no variable sets a key, so both using and
+ * ignoring it could change the logins or the retention.
+ */
+export function checkDefaultFile(root: string, files: Files, findings: Findings): void {
+  const path = `${root}/etc/kafka/docker/server.properties`;
+  if (!exists(path, files)) return;
+  findings.errors.push(
+    `this image does not read ${path}; mount it in /mnt/shared/config, or remove it if it is unused`,
+  );
 }
 
 /** Returns the entries of variables as Kafka's image means them. It writes each `KAFKA_` variable into a start file. */

@@ -3,7 +3,7 @@ import type { ConfigKey } from './config_key.ts';
 import { addDefaultListeners } from './default_listeners.ts';
 import { readEnvironment, withSecretsOfImage } from './environment.ts';
 import { HTTP_LISTENER } from './http_config.ts';
-import { addImageDirectory, addImageListeners, asLinesOfFile, imageRootOf } from './image.ts';
+import { addImageDirectory, addImageListeners, asLinesOfFile, checkDefaultFile, imageRootOf } from './image.ts';
 import { jaasFileOf } from './jaas.ts';
 import { findNodeKey, NODE_KEYS } from './keys.ts';
 import { STORED_KEYS } from './keys/replication.ts';
@@ -141,6 +141,7 @@ function commandArgumentsOf({ file, commandLine }: ConfigSources): readonly stri
 function mergeLayers(sources: ConfigSources, findings: Findings): ReadonlyMap<string, ConfigEntry> {
   const merged = new Map<string, ConfigEntry>();
   const root = imageRootOf(sources.environment);
+  if (root !== null && sources.file === null) checkDefaultFile(root, sources.secrets, findings);
   const lines = sources.file === null ? [] : readFile(sources.file, findings);
   const { entries, ignored } = readEnvironment(sources.environment);
   const ofImage = root === null ? [] : asLinesOfFile(entries);

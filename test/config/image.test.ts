@@ -81,6 +81,12 @@ test('a mounted file that cannot be read is not taken for none', () => {
   equal(mountedFileOf(null, secretsOf({ [path]: '' })), null);
 });
 
+test("a file over the defaults of Kafka's image stops a node that has no start file", () => {
+  const files = { '/etc/kafka/docker/server.properties': 'log.retention.ms=-1' };
+  match(inImage({}, files, { file: null }).errors.join(), /mount it in \/mnt\/shared\/config/);
+  deepEqual(inImage({}, files).errors, []);
+});
+
 test("Kafka's variables are read like lines of a file", () => {
   const rackOf = (text: string) => inImage({ KAFKA_BROKER_RACK: text }).node!.rack;
   equal(rackOf('one \\\n   two\n'), 'one two');
