@@ -93,7 +93,7 @@ export const compactionBugs: readonly PlantedBug[] = [
       return () => undoes.forEach((undo) => undo());
     },
   ),
-  compactionBug('first-segments-forgotten', 23, 'only the later segments are replaced', /I12/, () =>
+  compactionBug('first-segments-forgotten', 32, 'only the later segments are replaced', /I12/, () =>
     replaceMethod(
       PartitionLog.prototype,
       'replaceSegments',

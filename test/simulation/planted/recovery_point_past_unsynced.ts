@@ -5,7 +5,7 @@ export const recoveryPointPastUnsynced: PlantedBug = {
   name: 'recovery-point-past-unsynced',
   title: 'the checkpoint has the end of the log as recovery point, although the log is not synced up to there',
   suite: 'log',
-  seed: 415,
+  seed: 140,
   finding: /the log does not open|^I[12] |^I19 /,
   plant: () => {
     const original = Object.getOwnPropertyDescriptor(PartitionLog.prototype, 'recoveryPoint')!;

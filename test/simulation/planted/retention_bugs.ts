@@ -12,7 +12,7 @@ export const retentionBugs: readonly PlantedBug[] = [
   retentionBug('log-start-not-marked', 1, 'only the checkpoint knows where the log begins', /I4/, () =>
     replaceMethod(LogStartMark.prototype, 'raiseTo', () => () => null),
   ),
-  retentionBug('log-start-not-synced', 6, 'the new log start is visible before it is on stable storage', /I4/, () =>
+  retentionBug('log-start-not-synced', 1, 'the new log start is visible before it is on stable storage', /I4/, () =>
     replaceMethod(
       DiskPool.prototype,
       'submit',
@@ -23,7 +23,7 @@ export const retentionBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  retentionBug('log-start-published-late', 51, 'readers see the remaining segments before the log start', /I2/, () => {
+  retentionBug('log-start-published-late', 24, 'readers see the remaining segments before the log start', /I2/, () => {
     const shown = new WeakMap<RowPublication, number>();
     return replaceMethod(
       RowPublication.prototype,

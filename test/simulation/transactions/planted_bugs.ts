@@ -31,7 +31,7 @@ export const transactionBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  bug('successor-does-nothing', 3, 'a new coordinator does not take over the open transactions', HANGS, () =>
+  bug('successor-does-nothing', 4, 'a new coordinator does not take over the open transactions', HANGS, () =>
     replaceMethod(TransactionCoordinator.prototype, 'loaded', () => () => {}),
   ),
   bug('time-out-forgotten', 2, 'an ongoing transaction has no time-out', HANGS, () =>
