@@ -2,6 +2,7 @@ import { ErrorCode } from '../protocol/errors.ts';
 import type { MetadataResponse } from '../protocol/schema/03_metadata.ts';
 import { writeTxnMarkersRequest, writeTxnMarkersResponse } from '../protocol/schema/27_write_txn_markers.ts';
 import { describeProducersRequest, describeProducersResponse } from '../protocol/schema/61_describe_producers.ts';
+import { Operation } from '../security/authorizer/operations.ts';
 import { accepted, AdminError, orFailure } from './admin_error.ts';
 import { DESCRIBE_CLUSTER, distinctNodes } from './brokers.ts';
 import type { ClusterClient } from './cluster_client.ts';
@@ -264,8 +265,8 @@ const producerKey = (one: Pick<HangingTransaction, 'topic' | 'partition' | 'prod
   `${partitionName(one)} ${one.producerId}`;
 const startKey = (one: TransactionStart): string => `${partitionName(one)} ${one.startOffset}`;
 
-/** The bits of Alter and ClusterAction among authorized operations (KIP-430). */
-const MARKER_RIGHTS = (1 << 7) | (1 << 9);
+/** The authorized operations (KIP-430) that allow a user to write markers. */
+const MARKER_RIGHTS = (1 << Operation.Alter) | (1 << Operation.ClusterAction);
 const TRANSACTION_LOG = COORDINATOR_LOGS.transaction;
 const DESCRIBE_PRODUCERS = { request: describeProducersRequest, response: describeProducersResponse };
 const WRITE_MARKERS = { request: writeTxnMarkersRequest, response: writeTxnMarkersResponse };
