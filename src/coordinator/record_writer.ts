@@ -198,7 +198,7 @@ export class RecordWriter<Record> implements RecordSink<Record>, AppendSink {
   close(errorCode: ErrorCode): void {
     this.#closure = errorCode;
     this.#expiry.close();
-    // While a sync hangs, the leader would not answer them.
+    // While a sync hangs, the leader does not answer waiting writes.
     for (const settled of this.#replayed.flatMap((batch) => batch.settled.splice(0))) settled(errorCode);
     if (this.#unappended > 0) this.#revertFrom(this.#replayed.length - this.#unappended, errorCode);
   }

@@ -140,7 +140,7 @@ function readVoters(
 }
 
 function findUnsetPassword({ listeners }: NodeConfig, { addScram }: FormatRequest): string | null {
-  // Such a node gets only a warning, because start scripts for a Millrace without logins must keep working.
+  // A node without SASL or TLS gets only a warning, so that existing start scripts keep working.
   if (listeners.every(({ sasl, tls }) => sasl === null && tls === null)) return null;
   const problem = addScram.map(unsetPasswordProblem).find((one) => one !== null);
   return problem === undefined ? null : `${problem}; if it comes from a variable, set that and use double quotes`;

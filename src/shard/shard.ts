@@ -270,7 +270,7 @@ export class Shard implements ChannelHandler {
     this.#dispatcher.isWithdrawn = this.#published.isWithdrawn;
     this.#dispatcher.run();
     this.#requests.continueSteps();
-    // If a write hangs, the calls of such a request would otherwise leave after its client has gone on.
+    // Sends calls about transactions before any write. If one hung, they could arrive during a later transaction.
     if (this.#dispatcher.hasBegunTransactional) memory.flush();
     memory.stage.enter(LOG);
     this.#links.tick(nowMs);

@@ -201,7 +201,7 @@ export class StreamsGroups {
     const mustSend = current.assigned !== before.assigned || mayHaveMissed(before, request.memberEpoch, reported);
     if (this.members.confirmations.isConfirmed(current)) return mustSend;
     if (mustSend) this.#reminders.sent(current);
-    // A late heartbeat, which the client has given up before, can take the response without a failure that the client sees.
+    // The tasks may have gone out in the response to a heartbeat that the client no longer waited for.
     return mustSend || this.#reminders.isDue(before, current, 2 * settings.heartbeatIntervalMs);
   }
 
