@@ -1,6 +1,7 @@
 import { createRequire } from 'node:module';
 import { isMainThread } from 'node:worker_threads';
 import type * as Koffi from 'koffi';
+import { javaSecurityOption } from '../../base/java_options.ts';
 
 /** A pointer to an object of the library. */
 export type Handle = bigint | null;
@@ -158,16 +159,6 @@ function attempt<Loaded>(load: () => Loaded, what: string): Loaded {
 
 /** Lets the library read the krb5.conf that Java's options name. Only the main thread can change the environment. */
 function adoptJavaConfiguration(): void {
-  const path = javaOption('conf');
+  const path = javaSecurityOption(process.env, 'krb5.conf')?.value;
   if (path !== undefined && isMainThread) process.env['KRB5_CONFIG'] = path;
-}
-
-/** The variables from which a broker of Apache Kafka gets Java's options, in the order in which Java reads them. */
-const JAVA_VARIABLES = ['JAVA_TOOL_OPTIONS', 'JDK_JAVA_OPTIONS', 'KAFKA_OPTS', '_JAVA_OPTIONS'];
-
-/** Returns an option of Java's Kerberos. As in Java, the last one counts. */
-export function javaOption(name: 'conf' | 'realm'): string | undefined {
-  const text = JAVA_VARIABLES.map((variable) => process.env[variable] ?? '').join(' ');
-  const options = text.matchAll(/-Djava\.security\.krb5\.(\w+)=["']?([^\s"']+)/g);
-  return [...options].findLast(([, found]) => found === name)?.[2];
 }

@@ -1,5 +1,6 @@
 import { accessSync, constants } from 'node:fs';
 import { threadId } from 'node:worker_threads';
+import { javaSecurityOption } from '../../base/java_options.ts';
 import {
   KerberosFailure,
   type ContextStep,
@@ -13,7 +14,6 @@ import {
   GssError,
   GssLibrary,
   inBuffer,
-  javaOption,
   KERBEROS_5,
   outBuffer,
   type Handle,
@@ -52,7 +52,7 @@ export const kerberos: Kerberos = {
 
   defaultRealm() {
     // The machine may have another realm, whose users the rule DEFAULT would take for those of this one.
-    const named = javaOption('realm');
+    const named = javaSecurityOption(process.env, 'krb5.realm')?.value;
     if (named !== undefined) return named;
     const realm = valueOf(() => {
       const name = principalName('anybody');
