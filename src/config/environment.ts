@@ -1,5 +1,5 @@
+import { JAVA_VARIABLES, withoutSecurityOptions } from '../base/java_options.ts';
 import { IMAGE_VARIABLE } from './image.ts';
-import { withoutLoginOptions } from './jaas.ts';
 import type { ConfigEntry } from './origin.ts';
 import { UnreadableFile, type SecretSource } from './secrets.ts';
 
@@ -32,11 +32,11 @@ export function readEnvironment(variables: Readonly<Record<string, string | unde
   for (const variable of Object.keys(variables).sort()) {
     const text = variables[variable];
     if (text === undefined || variable === IMAGE_VARIABLE || isServiceLink(variable, variables)) continue;
-    const unused = variable === 'KAFKA_OPTS' ? withoutLoginOptions(text) : text;
-    if (unused !== text) {
-      if (/[^\s"']/.test(unused)) ignored.push('KAFKA_OPTS (except for its JAAS file, krb5.conf and krb5.realm)');
-    } else if (isScriptVariable(variable)) ignored.push(variable);
-    else if (variable.startsWith('KAFKA_') && variable.length > 6) {
+    if (isScriptVariable(variable)) {
+      const unused = JAVA_VARIABLES.includes(variable) ? withoutSecurityOptions(text) : text;
+      if (unused === text) ignored.push(variable);
+      else if (/[^\s"']/.test(unused)) ignored.push(`${variable} (except for its JAAS file, krb5.conf and krb5.realm)`);
+    } else if (variable.startsWith('KAFKA_') && variable.length > 6) {
       const name = keyOf(variable.slice(6));
       // Compose makes an empty variable of one that is not set. It names no file.
       if (text === '' && keysOfFiles.has(name)) continue;

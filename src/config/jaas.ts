@@ -1,3 +1,4 @@
+import { javaSecurityOption, type Variables } from '../base/java_options.ts';
 import { UnreadableFile, type SecretSource } from './secrets.ts';
 import { InvalidValue } from './value.ts';
 
@@ -10,16 +11,20 @@ export interface LoginModule {
 /** The file of JAAS configurations that Kafka's scripts pass to Java. */
 export interface JaasFile {
   readonly path: string;
+  /** The variable that names it. */
+  readonly variable: string;
   /** Returns the login modules by the name of their section, such as `KafkaServer`. */
   read(): ReadonlyMap<string, readonly LoginModule[]> | InvalidValue;
 }
 
-/** Returns the file that `-Djava.security.auth.login.config` names in `KAFKA_OPTS`, or null. Does not read it yet. */
-export function jaasFileOf(kafkaOpts: string | undefined, source: Pick<SecretSource, 'readText'>): JaasFile | null {
-  const path = [...(kafkaOpts ?? '').matchAll(FILE_OPTION)].at(-1)?.[1];
-  if (path === undefined) return null;
+/** Returns the file that `-Djava.security.auth.login.config` names, or null. Does not read it yet. */
+export function jaasFileOf(variables: Variables, source: Pick<SecretSource, 'readText'>): JaasFile | null {
+  const option = javaSecurityOption(variables, 'auth.login.config');
+  if (option === null) return null;
+  const path = option.value.replace(/^file:(?:\/\/)?/, '');
   return {
     path,
+    variable: option.variable,
     read() {
       const text = source.readText(path);
       if (text instanceof UnreadableFile) return new InvalidValue(`cannot be read (${text.code})`);
@@ -28,13 +33,9 @@ export function jaasFileOf(kafkaOpts: string | undefined, source: Pick<SecretSou
   };
 }
 
-export function namesJaasFile(kafkaOpts: string): boolean {
-  return kafkaOpts.search(FILE_OPTION) >= 0;
-}
-
-/** Removes the options that a node takes from `KAFKA_OPTS`: the JAAS file, and the configuration and realm of Kerberos. */
-export function withoutLoginOptions(kafkaOpts: string): string {
-  return kafkaOpts.replace(FILE_OPTION, '').replace(/-Djava\.security\.krb5\.(?:conf|realm)=\S+/g, '');
+/** Whether this variable names a JAAS file. */
+export function namesJaasFile(variable: string, text: string | undefined): boolean {
+  return javaSecurityOption({ [variable]: text }, 'auth.login.config') !== null;
 }
 
 /** Parses a value of `sasl.jaas.config`, which is one login module. */
@@ -44,8 +45,6 @@ export function parseLoginModule(text: string): LoginModule | InvalidValue {
   if (module instanceof InvalidValue || reader.isAtEnd) return module;
   return new InvalidValue('must end after the semicolon of its first login module');
 }
-
-const FILE_OPTION = /-Djava\.security\.auth\.login\.config==?["']?(?:file:(?:\/\/)?)?([^\s"']+)/g;
 
 interface Token {
   readonly text: string;

@@ -100,7 +100,7 @@ export function resolveConfig(sources: ConfigSources): ResolvedConfig {
   const newClusterId = sources.environment['CLUSTER_ID']?.trim() || null;
   if (newClusterId !== null) reportQuotedClusterId(newClusterId, findings);
   const commandArguments = commandArgumentsOf(sources);
-  const jaasFile = jaasFileOf(sources.environment['KAFKA_OPTS'], sources.secrets);
+  const jaasFile = jaasFileOf(sources.environment, sources.secrets);
   const start = { newClusterId, isInImage: imageRootOf(sources.environment) !== null, commandArguments, jaasFile };
   const node = buildNodeConfig(values, sources.machine, start, findings);
   if (node !== null) checkLockOut(values, node, findings);
@@ -166,7 +166,7 @@ function mergeLayers(sources: ConfigSources, findings: Findings): ReadonlyMap<st
   for (const entry of sources.commandLine) put(entry);
   if (root !== null) addImageDirectory(root, sources.secrets, merged);
   addDefaultListeners(root === null ? sources : addImageListeners(sources, merged), merged, findings);
-  addSecureConfigs(merged, sources.environment['KAFKA_OPTS'], findings);
+  addSecureConfigs(merged, jaasFileOf(sources.environment, sources.secrets), findings);
   return merged;
 }
 

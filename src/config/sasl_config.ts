@@ -95,7 +95,7 @@ export function optionsInValue(mechanism: string, source: string, text: string):
 /** Looks into the first of the sections that the file has. */
 export function optionsInFile(mechanism: string, file: JaasFile | null, sectionNames: readonly string[]): FoundOptions {
   if (file === null) return null;
-  const source = `the JAAS file ${file.path} (KAFKA_OPTS)`;
+  const source = `the JAAS file ${file.path} (${file.variable})`;
   const sections = file.read();
   if (sections instanceof InvalidValue) return new InvalidValue(`${source} ${sections.requirement}`);
   const name = sectionNames.find((one) => sections.has(one));

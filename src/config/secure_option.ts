@@ -1,6 +1,6 @@
 /** `millrace.secure` is a shorthand for configs of Kafka. This file sets them, and rejects those that would weaken them. */
 import { STANDARD_AUTHORIZER } from './authorizer_config.ts';
-import { namesJaasFile } from './jaas.ts';
+import type { JaasFile } from './jaas.ts';
 import { findNodeKey } from './keys.ts';
 import { readListenerKey } from './listener_keys.ts';
 import { parseEndpoint } from './listeners.ts';
@@ -14,14 +14,10 @@ export function secureEntry(merged: ReadonlyMap<string, ConfigEntry>): ConfigEnt
   return entry?.text.trim().toLowerCase() === 'true' ? entry : null;
 }
 
-/**
- * Adds the configs for which `millrace.secure` stands. `merged` has its default listeners already.
- *
- * @param javaOptions the variable `KAFKA_OPTS`
- */
+/** Adds the configs for which `millrace.secure` stands. `merged` has its default listeners already. */
 export function addSecureConfigs(
   merged: Map<string, ConfigEntry>,
-  javaOptions: string | undefined,
+  jaasFile: JaasFile | null,
   findings: Findings,
 ): void {
   const secure = secureEntry(merged);
@@ -35,8 +31,10 @@ export function addSecureConfigs(
     findings.errors.push(`${name} (${origin.place}) cannot be set, because ${option} decides that; remove one of them`);
     merged.delete(name);
   }
-  if (javaOptions !== undefined && namesJaasFile(javaOptions)) {
-    findings.errors.push(`KAFKA_OPTS names a JAAS file, but ${option} decides who logs in; remove one of them`);
+  if (jaasFile !== null) {
+    findings.errors.push(
+      `${jaasFile.variable} names a JAAS file, but ${option} decides who logs in; remove one of them`,
+    );
   }
 
   const textOf = (name: string): string | undefined => merged.get(name)?.text.trim();

@@ -24,10 +24,13 @@ test('an error says where the syntax breaks, and quotes nothing', () => {
 test('KAFKA_OPTS names the file in each form that Java takes', () => {
   const source = { readText: () => 'A { M required; N optional a=b; };\nb.A {};' };
   for (const value of ['=/etc/jaas', '==/etc/jaas', '=file:/etc/jaas', '=file:///etc/jaas', '="/etc/jaas"']) {
-    assert.equal(jaasFileOf(`-Xmx1g -Djava.security.auth.login.config${value} -Da=b`, source)?.path, '/etc/jaas');
+    assert.equal(
+      jaasFileOf({ KAFKA_OPTS: `-Xmx1g -Djava.security.auth.login.config${value} -Da=b` }, source)?.path,
+      '/etc/jaas',
+    );
   }
-  assert.equal(jaasFileOf('-Xmx1g', source), null);
-  const sections = jaasFileOf('-Djava.security.auth.login.config=f', source)!.read();
+  assert.equal(jaasFileOf({ KAFKA_OPTS: '-Xmx1g' }, source), null);
+  const sections = jaasFileOf({ KAFKA_OPTS: '-Djava.security.auth.login.config=f' }, source)!.read();
   assert.ok(!(sections instanceof InvalidValue));
   assert.deepEqual(
     [...sections].map(([name, modules]) => [name, modules.length]),
@@ -36,4 +39,12 @@ test('KAFKA_OPTS names the file in each form that Java takes', () => {
       ['b.A', 0],
     ],
   );
+});
+
+test('of several variables that name a JAAS file, the one that Java reads last counts', () => {
+  const variables: Record<string, string> = {};
+  for (const variable of ['JAVA_TOOL_OPTIONS', 'KAFKA_JMX_OPTS', 'KAFKA_OPTS', 'EXTRA_ARGS', '_JAVA_OPTIONS']) {
+    variables[variable] = `-Djava.security.auth.login.config=/${variable}`;
+    assert.equal(jaasFileOf(variables, { readText: () => '' })?.path, `/${variable}`);
+  }
 });

@@ -177,3 +177,13 @@ test('a listener keeps the password of its SCRAM module only if the node logs in
     `).listeners[2]!.sasl!.mechanisms[0]!.options.get('password');
   assert.deepEqual(['SCRAM-SHA-512', 'PLAIN'].map(passwordWith), ['other', undefined]);
 });
+
+test("the JAAS file counts in each variable that reaches Kafka's Java, and overrides sasl.jaas.config without a prefix", () => {
+  const { environment, secrets } = withFile(`KafkaServer { ${PLAIN} user_a="new"; };`);
+  for (const variable of ['JAVA_TOOL_OPTIONS', 'KAFKA_HEAP_OPTS', 'EXTRA_ARGS']) {
+    const sources = { environment: { [variable]: environment.KAFKA_OPTS }, secrets };
+    const { node, warnings } = resolveFile(`${LISTENERS}sasl.jaas.config=${PLAIN} user_a="old";`, sources);
+    assert.equal(node!.listeners[1]!.sasl!.mechanisms[0]!.options.get('user_a'), 'new', variable);
+    assert.deepEqual(warnings, []);
+  }
+});

@@ -79,7 +79,10 @@ test('a damaged message of OAUTHBEARER throws nothing', () => {
 
 test('the error for a damaged JAAS file quotes no password', () => {
   for (const text of damagedTexts('A { a.B required /* c */ p="hunter2\\101" // d\n q=\'hunter2\' r=hunter2; };')) {
-    const sections = jaasFileOf('-Djava.security.auth.login.config=f', { readText: () => text })!.read();
+    const sections = jaasFileOf(
+      { KAFKA_OPTS: '-Djava.security.auth.login.config=f' },
+      { readText: () => text },
+    )!.read();
     if (sections instanceof InvalidValue) assert.doesNotMatch(sections.requirement, /hunter/, text);
   }
 });

@@ -38,7 +38,8 @@ export function readLink(protocol: string, sources: string, entries: readonly Co
   if (!protocol.startsWith('SASL_')) return { ...PLAIN_LINK, tls };
   const lack = expandShortLogin(properties);
   if (lack !== null) return `${sources}: ${lack}`;
-  const jaasFile = jaasFileOf(process.env['KAFKA_OPTS'], { readText });
+  // Of Kafka's scripts, only that of the broker reads EXTRA_ARGS.
+  const jaasFile = jaasFileOf({ ...process.env, EXTRA_ARGS: undefined }, { readText });
   // All that OAUTHBEARER needs has keys of its own, so its login module may be left out.
   if (
     properties.get('sasl.mechanism')?.trim() === 'OAUTHBEARER' &&

@@ -80,8 +80,8 @@ function isRight(
  */
 function withoutKeys(environment: Surroundings['environment']): Surroundings['environment'] {
   return Object.fromEntries(
-    Object.entries(environment).filter(([name, text = '']) =>
-      name === 'KAFKA_OPTS' ? namesJaasFile(text) : name === IMAGE_VARIABLE || !/^(?:KAFKA|MILLRACE)_/.test(name),
+    Object.entries(environment).filter(
+      ([name, text]) => namesJaasFile(name, text) || name === IMAGE_VARIABLE || !/^(?:KAFKA|MILLRACE)_/.test(name),
     ),
   );
 }
