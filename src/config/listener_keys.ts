@@ -1,5 +1,6 @@
 import type { ConfigKey } from './config_key.ts';
 import { findDynamicKey, findNodeKey } from './keys.ts';
+import { MECHANISM_CLASSES } from './sasl_classes.ts';
 
 /**
  * A key that is set for one listener: `listener.name.<listener>.<key>` or `listener.name.<listener>.<mechanism>.<key>`.
@@ -7,7 +8,7 @@ import { findDynamicKey, findNodeKey } from './keys.ts';
 export interface ListenerKey {
   /** Name of the listener in lower case. */
   readonly listener: string;
-  /** `listener.name.<listener in lower case>.<key>` */
+  /** The whole name, with the listener and the mechanism in lower case. */
   readonly normalisedName: string;
   /** Definition of the key without the prefix. */
   readonly base: ConfigKey;
@@ -17,6 +18,8 @@ export interface ListenerKey {
 
 const prefix = 'listener.name.';
 const withEffect = ['max.connections', 'max.connection.creation.rate'];
+/** Longer than any key. It bounds the search in a name that a client has sent. */
+const KEY_LENGTH_MAX = 128;
 
 /** Whether the key, without a prefix, says how clients log in with SASL. */
 export function isLoginKey(name: string): boolean {
@@ -27,19 +30,26 @@ export function isLoginKey(name: string): boolean {
 export function readListenerKey(name: string): ListenerKey | null {
   if (!name.startsWith(prefix)) return null;
   const rest = name.slice(prefix.length);
-  // Names of listeners contain no dots.
-  const dot = rest.indexOf('.');
-  if (dot <= 0) return null;
-  const listener = rest.slice(0, dot).toLowerCase();
-  const keyName = rest.slice(dot + 1);
-  const afterMechanism = keyName.slice(keyName.indexOf('.') + 1);
-  const base = findNodeKey(keyName) ?? findNodeKey(afterMechanism);
-  if (base === null) return null;
+  // The name of a listener can have dots too, so the key is the longest known one at the end.
+  const from = Math.max(1, rest.length - KEY_LENGTH_MAX);
+  for (let dot = rest.indexOf('.', from); dot >= 0; dot = rest.indexOf('.', dot + 1)) {
+    const base = findNodeKey(rest.slice(dot + 1));
+    const key = base && withPrefix(rest.slice(0, dot).toLowerCase(), base);
+    if (key !== null) return key;
+  }
+  return null;
+}
+
+/** @param scope the name of a listener, perhaps with a mechanism behind it */
+function withPrefix(scope: string, base: ConfigKey): ListenerKey | null {
+  const parts = scope.split('.');
+  const isLogin = isLoginKey(base.name);
   const hasEffect =
-    withEffect.includes(keyName) ||
-    (keyName.startsWith('ssl.') && base.effect !== null) ||
-    (isLoginKey(base.name) && base.effect !== null);
-  return { listener, normalisedName: `${prefix}${listener}.${keyName}`, base, hasEffect };
+    withEffect.includes(base.name) || ((isLogin || base.name.startsWith('ssl.')) && base.effect !== null);
+  // The key of a plug-in can end like one of Kafka, and have another type.
+  if (!hasEffect && parts.length > 2) return null;
+  if (isLogin && parts.length > 1 && MECHANISM_CLASSES.has(parts.at(-1)!.toUpperCase())) parts.pop();
+  return { listener: parts.join('.'), normalisedName: `${prefix}${scope}.${base.name}`, base, hasEffect };
 }
 
 /**

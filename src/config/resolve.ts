@@ -7,7 +7,7 @@ import { addImageDirectory, addImageListeners, asLinesOfFile, checkDefaultFile, 
 import { jaasFileOf } from './jaas.ts';
 import { findNodeKey, NODE_KEYS } from './keys.ts';
 import { STORED_KEYS } from './keys/replication.ts';
-import { findBrokerKey, readListenerKey } from './listener_keys.ts';
+import { findBrokerKey, isLoginKey, readListenerKey } from './listener_keys.ts';
 import { checkLockOut } from './lock_out.ts';
 import { configSuggestion, limitedNameSearch, type NameSearch } from './nearest.ts';
 import type { NodeConfig } from './node_config.ts';
@@ -15,7 +15,6 @@ import { shownUrl } from './oauth_endpoint.ts';
 import { DEFAULT_ORIGIN, type ConfigEntry } from './origin.ts';
 import { Findings, shownText } from './problems.ts';
 import { BrokenProperties, readProperties } from './properties.ts';
-import { MECHANISM_CLASSES } from './sasl_classes.ts';
 import { KNOWN_MECHANISMS } from './sasl_config.ts';
 import { substituteSecrets, type SecretProvider, type SecretSource } from './secrets.ts';
 import { readSecretProviders } from './secret_providers.ts';
@@ -235,13 +234,6 @@ function readSetting(key: ConfigKey, entry: ConfigEntry, findings: Findings): St
   return null;
 }
 
-/** @param base the key behind `listener.name.<listener>.`, or behind `listener.name.<listener>.<mechanism>.` */
-function warnOfUnknownMechanism({ key: { name }, origin }: StoredConfig, base: ConfigKey, findings: Findings): void {
-  const mechanism = name.slice(0, -base.name.length).split('.')[3]!;
-  if (mechanism === '' || MECHANISM_CLASSES.has(mechanism.toUpperCase())) return;
-  findings.warnings.push(`${name} (${origin.place}) has no effect, because ${mechanism} is not ${KNOWN_MECHANISMS}`);
-}
-
 function warnUnknown(entry: ConfigEntry, search: NameSearch, findings: Findings): void {
   const where = `${entry.name} (${entry.origin.place})`;
   if (removedNames.test(entry.name)) {
@@ -296,9 +288,12 @@ function warnOfUnknownPrefixes(
     if (!hasEffect || (isForHttps && isHttps)) continue;
     const variable = officialVariable(setting.origin.place);
     // After errors not all listeners are known, so only a misspelled variable shows that its listener is wrong.
-    const hasListener = names.some((name) => name.toLowerCase() === listener) || (node === null && variable === null);
-    if (hasListener) {
-      warnOfUnknownMechanism(setting, base, findings);
+    const isListener = (wanted: string): boolean => names.some((name) => name.toLowerCase() === wanted);
+    if (isListener(listener) || (node === null && variable === null && !listener.includes('.'))) continue;
+    const dot = listener.lastIndexOf('.');
+    if (dot > 0 && isLoginKey(base.name) && isListener(listener.slice(0, dot))) {
+      const why = `${listener.slice(dot + 1)} is not ${KNOWN_MECHANISMS}`;
+      findings.warnings.push(`${setting.key.name} (${setting.origin.place}) has no effect, because ${why}`);
       continue;
     }
     const why = isForHttps

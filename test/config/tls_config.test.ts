@@ -210,3 +210,15 @@ test('a listener is named if the metadata ends its demand for certificates', () 
     openedListeners(config, new DynamicConfig(config).effective(dynamic({ [LOWER]: value })).config);
   assert.deepEqual(['required', 'requested', 'none'].map(openedBy), [[], ['A'], ['A']]);
 });
+
+test('the configs of a listener apply if its name has dots, also those that are set at run time', () => {
+  for (const name of ['b.x', 'b.x.y']) {
+    const renamed = FILE.replace(/\bB:/g, `${name}:`).replace('name.b.', `name.${name}.`);
+    const file = `${renamed}listener.name.${name}.ssl.client.auth=required`;
+    assert.deepEqual(resolveFile(file).warnings, []);
+    const change = dynamic({ [`listener.name.${name}.ssl.truststore.location`]: '/etc/keys/new.jks' });
+    const { tls } = new DynamicConfig(resolveNode(file)).effective(change).config.listeners[1]!;
+    assert.equal(tls!.clientAuth, 'required');
+    assert.deepEqual(tls!.trust, { path: '/etc/keys/new.jks', type: 'JKS', password: null });
+  }
+});
