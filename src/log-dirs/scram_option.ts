@@ -13,6 +13,11 @@ import {
 import type { StoragePorts } from './storage_ports.ts';
 
 const FIELDS = ['name', 'password', 'salt', 'saltedpassword', 'iterations'];
+/**
+ * One field. A comma between quotes is a part of its value. A quote without a partner is too, as in Kafka, and does not pair
+ * with one in a later field.
+ */
+const FIELD = new RegExp(`(?:=\\s*"[^"]*"(?=\\s*(?:,|$))|"(?:(?!,\\s*(?:${FIELDS.join('|')})\\s*=)[^"])*"|[^,])+`, 'g');
 const EXAMPLE = "'SCRAM-SHA-256=[name=alice,password=alice-secret]'";
 
 /**
@@ -51,12 +56,13 @@ export function unsetPasswordProblem(option: string): string | null {
   return `--add-scram: the password of ${fields.get('name')} is ${fault}, so anybody could log in`;
 }
 
-/** Returns a message if the password is `$NAME`, `$(NAME)` or `''`. These may be meant, so they are not refused. */
+/** Returns a message if the password looks like a variable, also in single quotes. That may be meant, so it is not refused. */
 function variableProblem(option: string): string | null {
   const fields = readFields(option);
   if (typeof fields === 'string') return null;
   const password = fields.get('password') ?? '';
-  if (password !== "''" && !looksLikeVariable(password)) return null;
+  const quoted = /^'(.*)'$/s.exec(password)?.[1];
+  if (quoted !== '' && !isPlaceholder(quoted ?? '') && !looksLikeVariable(quoted ?? password)) return null;
   return `--add-scram: the password of ${fields.get('name')} looks like a variable that was not replaced, and is stored as written`;
 }
 
@@ -64,8 +70,7 @@ function readFields(option: string): ReadonlyMap<string, string> | string {
   const inside = /^\[(.*)\]$/s.exec(option.slice(option.indexOf('=') + 1).trim())?.[1];
   if (inside === undefined) return `the part after '=' must be in brackets, as in ${EXAMPLE}`;
   const fields = new Map<string, string>();
-  // A quote without a partner belongs to the value, as in Kafka.
-  for (const match of inside.matchAll(/("[^"]*"|[^,])+/g)) {
+  for (const match of inside.matchAll(FIELD)) {
     const part = match[0];
     const equals = part.indexOf('=');
     const name = part.slice(0, Math.max(0, equals)).trim();

@@ -293,13 +293,14 @@ test('refuses malformed credentials, and never repeats a password', () => {
 });
 
 test('a lone quote is a part of the password', () => {
-  const stored = (password: string) => {
+  const stored = (password: string, salt = 'YWJj') => {
     const machine = storageMachine();
-    format(machine, { addScram: [`SCRAM-SHA-256=[name=a,password=${password},salt=YWJj]`] });
+    format(machine, { addScram: [`SCRAM-SHA-256=[name=a,password=${password},salt=${salt}]`] });
     return bytesAt(machine.disk, zeroCheckpointPath('/a')).join();
   };
   equal(stored('"ab"'), stored('ab'));
-  equal(new Set(['ab', 'ab"', 'a"b', '"ab'].map(stored)).size, 4);
+  equal(new Set(['ab', 'ab"', 'a"b', '"ab'].map((one) => stored(one))).size, 4);
+  for (const password of ['a"b', '"ab', 'a"b,c"d']) equal(stored(password, '"YWJj"'), stored(password));
 });
 
 test('formats dates like Java', () => {

@@ -84,7 +84,7 @@ test('an empty password or a placeholder is refused with SASL, and otherwise war
 });
 
 test('a password that looks like a variable is warned of', async () => {
-  for (const [at, password] of ['pa$s', '$PASSWORD', '$(PASSWORD)', "''"].entries()) {
+  for (const [at, password] of ['pa$s', '$PASSWORD', '$(PASSWORD)', "''", "'$PASSWORD'", "'${PASSWORD}'"].entries()) {
     const user = `SCRAM-SHA-256=[name=a,password=${password}]`;
     const { complained } = await run(['format', '-d', join(directory, `variable-${at}`), '--add-scram', user]);
     deepEqual(complained.includes('looks like a variable'), at > 0);
