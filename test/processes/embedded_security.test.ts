@@ -85,7 +85,10 @@ test('tls alone needs the authority and no login, and does not follow a fake dat
   throws(() => broker.clientSettings('alice'), /did not get the option users/);
 });
 
-test('every node of a cluster knows the users at once, and no command line shows a secret', limit, async () => {
+test('every node of a cluster knows the users at once, and no command line shows a secret', limit, async (t) => {
+  // The JAAS file of another program must not replace the users.
+  process.env['JDK_JAVA_OPTIONS'] = '-Djava.security.auth.login.config=/missing';
+  t.after(() => delete process.env['JDK_JAVA_OPTIONS']);
   await using cluster = await startCluster({
     nodes: 2,
     tls: true,

@@ -2,6 +2,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { createInterface } from 'node:readline';
+import { JAVA_VARIABLES } from '../../base/java_options.ts';
 import { clearInterval, clearTimeout, setInterval, setTimeout } from '../common/real_timers.ts';
 import { lackOfDescriptors } from './spare_descriptors.ts';
 
@@ -218,10 +219,11 @@ async function keepingAlive<T>(promise: Promise<T>): Promise<T> {
 }
 
 /**
- * Returns the environment without the variables that would change the node: configs, and options for the Node.js of
- * this program, such as the port of a debugger or the loader of a test runner.
+ * Returns the environment without the variables that would change the node: configs, Java's options, and options for the
+ * Node.js of this program, such as the port of a debugger or the loader of a test runner.
  */
 function environmentOfNode(): NodeJS.ProcessEnv {
   const foreign = /^(?:KAFKA_|MILLRACE_|CLUSTER_ID$|NODE_OPTIONS$|NODE_V8_COVERAGE$)/;
-  return Object.fromEntries(Object.entries(process.env).filter(([name]) => !foreign.test(name)));
+  const isKept = (name: string): boolean => !foreign.test(name) && !JAVA_VARIABLES.includes(name);
+  return Object.fromEntries(Object.entries(process.env).filter(([name]) => isKept(name)));
 }
