@@ -61,7 +61,8 @@ export async function setPassword(cluster: ClusterClient, name: string, password
 export async function deleteUser(cluster: ClusterClient, name: string): Promise<{ name: string }> {
   await existingUser(cluster, name);
   // The broker may not know the newest credential yet, so each mechanism is tried.
-  for (const scram of SCRAM_MECHANISMS) {
+  // The strongest comes first: if the user must stay, its deletion is refused before anything has changed.
+  for (const scram of SCRAM_MECHANISMS.toReversed()) {
     const { results } = await cluster.askAny(ALTER_USERS, {
       deletions: [{ name, mechanism: scram.type }],
       upsertions: [],

@@ -45,7 +45,8 @@ export function planScramChanges(
     const exists = state.scram.of(mechanism.type, name) !== undefined;
     if (!('salt' in change)) {
       if (!exists) return rejection(ErrorCode.RESOURCE_NOT_FOUND, `The user has no credential for ${mechanism.name}.`);
-      if (isSecure && name === ADMINISTRATOR) return KEEPS_ADMINISTRATOR;
+      const strongest = SCRAM_MECHANISMS.findLast(({ type }) => state.scram.of(type, name) !== undefined);
+      if (isSecure && name === ADMINISTRATOR && mechanism === strongest) return KEEPS_ADMINISTRATOR;
       records.push(metadataRecord(removeUserScramCredentialRecord, 0, change));
       credentials--;
       return null;

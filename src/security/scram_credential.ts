@@ -15,6 +15,7 @@ export interface ScramMechanism {
   readonly iterationsMax: number;
 }
 
+/** The weakest comes first. */
 export const SCRAM_MECHANISMS: readonly ScramMechanism[] = [
   { name: 'SCRAM-SHA-256', type: 1, digest: 'sha256', iterationsMin: 4096, iterationsMax: 16_384 },
   { name: 'SCRAM-SHA-512', type: 2, digest: 'sha512', iterationsMin: 4096, iterationsMax: 16_384 },

@@ -72,3 +72,14 @@ test('with millrace.secure, every user but the administrator can be deleted', ()
   commit(image, planScramChanges(image, { upsertions: [], deletions }, simDigests, true));
   equal(alter(image, [], ['admin', 'a']), 'NONE,RESOURCE_NOT_FOUND');
 });
+
+test('with millrace.secure, the administrator can lose only its weaker credential', () => {
+  const image = emptyImage();
+  for (const mechanism of [1, 2]) alter(image, [{ name: 'admin', mechanism }]);
+  const errors = [2, 1, 2].map((mechanism) => {
+    const request = { upsertions: [], deletions: [{ name: 'admin', mechanism }] };
+    const plan = commit(image, planScramChanges(image, request, simDigests, true));
+    return typeof plan === 'string' ? plan : errorName(plan.results[0]!.errorCode);
+  });
+  deepEqual(errors, ['POLICY_VIOLATION', 'NONE', 'POLICY_VIOLATION']);
+});

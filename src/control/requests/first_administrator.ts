@@ -40,7 +40,10 @@ export class FirstAdministrator {
       ({ image }) => {
         isNew = SCRAM_MECHANISMS.every(({ type }) => image.scram.of(type, ADMINISTRATOR) === undefined);
         if (!isNew) return [];
-        return saltAnew(ports, password).map((salted) => scramCredentialRecord(ports.digests, ADMINISTRATOR, salted));
+        // Kafka's tools replace a password for one mechanism, so this one would outlive that in a second credential.
+        return saltAnew(ports, password)
+          .filter(({ mechanism }) => mechanism.name === 'SCRAM-SHA-512')
+          .map((salted) => scramCredentialRecord(ports.digests, ADMINISTRATOR, salted));
       },
       (rejection) => {
         this.#state = rejection === null ? 'done' : 'due';

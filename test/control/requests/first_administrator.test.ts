@@ -34,3 +34,14 @@ test('a controller that loses its office while it creates the administrator says
   match(said.shift()!, /millrace admin reset/);
   deepEqual(said, []);
 });
+
+test('the first password is stored for SCRAM-SHA-512 alone, so that replacing that credential ends it', () => {
+  const image = emptyImage();
+  const ports = { digests: createDigests(), entropy: createEntropy(), kernels };
+  const decider: Decider = { decide: (plan) => void commit(image, { records: plan({ image } as DecidedState) }) };
+  new FirstAdministrator(ports as ControlPorts, { adminPassword: 'first' } as SecureConfig, decider, {}).tick();
+  deepEqual(
+    [1, 2].map((mechanism) => image.scram.of(mechanism, 'admin') !== undefined),
+    [false, true],
+  );
+});
