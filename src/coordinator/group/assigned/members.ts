@@ -144,7 +144,10 @@ export class Members<Member extends AssignedMember, Group extends AssignedGroup<
     const unconfirmed = this.confirmations.heard(before.assigned, reported);
     this.confirmations.heard(before.revoked, reported);
     const failure = this.#move(group, memberId, reported, unconfirmed, hasNewSubscription);
-    this.confirmations.moved(before, group.currentOf(memberId));
+    const now = group.currentOf(memberId);
+    this.confirmations.moved(before, now);
+    // franz-go can list a recreated topic before it gets it. It then sees no change, and sends no other report.
+    this.confirmations.heard(now.assigned, reported);
     return failure;
   }
 

@@ -159,3 +159,15 @@ test('a member need not confirm a deleted topic', () => {
   a.beat(REPEATED);
   deepEqual(a.partitions, []);
 });
+
+test('a member that lists a recreated topic before it gets it need not list it again', () => {
+  const groups = new ConsumerMachine();
+  const a = groups.start('a');
+  a.beat();
+  groups.deleteTopics(TOPIC);
+  groups.addTopic(TOPIC, 4);
+  a.follow(a.send({ topicPartitions: [{ topicId: groups.topics.get(TOPIC)!.id, partitions: a.partitions }] }).answer!);
+  deepEqual(a.topics, [TOPIC]);
+  groups.start('b');
+  equal(a.send().answer!.assignment?.topicPartitions[0]!.partitions.length, 2);
+});
