@@ -21,17 +21,23 @@ interface Subscribers {
  * metadata of a member is not in Kafka's format, or if there is more of it than a turn should read.
  */
 export function subscribedTopics(group: Subscribers): ReadonlySet<string> | null {
+  const subscriptions = subscriptionsOf(group);
+  return subscriptions && new Set(subscriptions.values().flatMap((topics) => topics));
+}
+
+/** Returns the topics of each member, or null in the same cases as `subscribedTopics`. */
+function subscriptionsOf(group: Subscribers): ReadonlyMap<ClassicMember, readonly string[]> | null {
   if (group.protocolType !== CONSUMER_PROTOCOL) return null;
-  const topics = new Set<string>();
   if (group.members.size > 0 && group.protocol === null) return null;
+  const subscriptions = new Map<ClassicMember, readonly string[]>();
   let bytes = 0;
   for (const member of group.members.values()) {
     bytes += member.metadataFor(group.protocol).length;
     const own = bytes > METADATA_BYTES_MAX ? null : topicsOf(member, group.protocol);
     if (own === null) return null;
-    for (const topic of own) topics.add(topic);
+    subscriptions.set(member, own);
   }
-  return topics;
+  return subscriptions;
 }
 
 /** Returns the topics of one consumer, or null if its metadata is too large or not in Kafka's format. */
@@ -43,20 +49,21 @@ export function topicsOf(member: ClassicMember, protocol: string | null): readon
 
 /** Whether a subscribed topic has more partitions than its subscribers were given. False if the coordinator cannot tell. */
 export function hasUnreadPartitions(group: Subscribers, topics: TopicNames): boolean {
-  const subscribed = COMPLETE_ASSIGNORS.has(group.protocol) ? subscribedTopics(group) : null;
-  // Some clients send no bytes for an idle member.
-  const assigned = [...group.members.values()].filter(({ assignment }) => assignment.length > 0);
-  if (subscribed === null || assigned.length === 0) return false;
+  const subscriptions = COMPLETE_ASSIGNORS.has(group.protocol) ? subscriptionsOf(group) : null;
+  if (subscriptions === null || subscriptions.keys().every(({ assignment }) => assignment.length === 0)) return false;
   const counts = new Map<string, number>();
-  for (const member of assigned) {
+  for (const [member, subscribed] of subscriptions) {
+    for (const topic of subscribed) counts.set(topic, counts.get(topic) ?? 0);
+    // Some clients send no bytes for an idle member.
+    if (member.assignment.length === 0) continue;
     const assignment = codecOf(consumerProtocolAssignment).decode(bodyOf(member.assignment), 0);
     if (assignment === null) return false;
-    const own = new Set(topicsOf(member, group.protocol));
+    const own = new Set(subscribed);
     for (const { topic, partitions } of assignment.assignedPartitions) {
-      if (own.has(topic)) counts.set(topic, (counts.get(topic) ?? 0) + partitions.length);
+      if (own.has(topic)) counts.set(topic, counts.get(topic)! + partitions.length);
     }
   }
-  return subscribed.values().some((name) => (counts.get(name) ?? 0) < (topics.byName(name)?.partitionCount ?? 0));
+  return counts.entries().some(([name, count]) => count < (topics.byName(name)?.partitionCount ?? 0));
 }
 
 /** Skips the version, because all versions begin with the fields of version 0. */
