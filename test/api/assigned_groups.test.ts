@@ -188,5 +188,5 @@ test('a member may list partitions of 50,000 topics', () => {
     return joinConsumers(admin, 'owns-many', { memberEpoch: 1, serverAssignor: 'range', topicPartitions });
   };
   match(String(beat(50_001).errorMessage), /own partitions of at most 50000 topics/);
-  deepEqual(errorsOf(settled(() => beat(50_000))), ['GROUP_ID_NOT_FOUND']);
+  deepEqual(errorsOf(settled(() => beat(50_000))), ['UNKNOWN_MEMBER_ID']);
 });

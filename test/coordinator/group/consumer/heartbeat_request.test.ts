@@ -29,8 +29,8 @@ test('an invalid heartbeat is rejected with its reason, and creates no group', (
     [byExpression(long), /characters/, ErrorCode.INVALID_REGULAR_EXPRESSION],
     [byExpression('.{0,1000}a{0,1000}b{0,1000}'), /repeats/, ErrorCode.INVALID_REGULAR_EXPRESSION],
     [byExpression('\\pL{200}'), /repeats/, ErrorCode.INVALID_REGULAR_EXPRESSION],
-    [{ memberEpoch: 1 }, /group/, ErrorCode.GROUP_ID_NOT_FOUND],
-    [{ memberEpoch: -1 }, /group/, ErrorCode.GROUP_ID_NOT_FOUND],
+    [{ memberEpoch: 1 }, /group/, ErrorCode.UNKNOWN_MEMBER_ID],
+    [{ memberEpoch: -1 }, /group/, ErrorCode.UNKNOWN_MEMBER_ID],
   ];
   for (const [fields, message, expected = ErrorCode.INVALID_REQUEST] of cases) {
     const { errorCode, errorMessage, memberId } = groups.send({ ...JOIN, ...fields }).answer!;
