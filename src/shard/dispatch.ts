@@ -186,7 +186,7 @@ export class Dispatcher {
       if (!isLogin && this.#waitsForHeap(connection, apiKey, length)) return;
       if (this.#waitsFor(requestsMaxFor(apiKey), connection)) return;
       connection.lacksRoomSinceMs = Infinity;
-      if (!isProduce && !this.#lateRequests.admit(connection, apiKey)) return;
+      if (!this.#lateRequests.admit(connection, apiKey)) return;
       const isHeartbeat = apiKey === ApiKey.ConsumerGroupHeartbeat || apiKey === ApiKey.StreamsGroupHeartbeat;
       if (isHeartbeat && !this.#heartbeats.admit(connection)) return;
       const mustWait = begun === REQUESTS_A_TURN || (isLogin && this.#loginWork.isTurnUsed);

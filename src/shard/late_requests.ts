@@ -5,15 +5,16 @@ import type { Connection } from './network/connection.ts';
 import type { Connections } from './network/connections.ts';
 
 /**
- * Drops the changes that their clients gave up while this shard was blocked. Such a client has closed its connection, and has
- * gone on through another shard. Its request could now abort a later transaction, or delete a topic that was created again.
+ * Drops the changes that their clients gave up while this shard was blocked, or while their connection was held up by an
+ * earlier request or a pause of reading. Such a client has closed its connection, and has gone on through another. Its request
+ * could now abort a later transaction, or delete a topic that was created again.
  *
- * The end of a connection is read only after the request. So after a block, the first change of each connection waits.
+ * The end of a connection is read only after the request. So after such a delay, the first change of each connection waits.
  */
 export class LateRequests {
   readonly #connections: Connections;
   readonly #clock: Clock;
-  /** The connections that were open during a block, or may have waited to be accepted. */
+  /** The connections that were held up, were open during a block, or may have waited to be accepted. */
   readonly #suspects = new WeakMap<Connection, 'unchecked' | 'waiting' | 'waited'>();
   /** Until then, a new connection may have waited in the kernel's queue during the last block. */
   #backlogEndMs = -Infinity;
@@ -41,6 +42,10 @@ export class LateRequests {
 
   /** Returns whether the next request of the connection may begin. If not, the connection is closed, or runs again later. */
   admit(connection: Connection, apiKey: number): boolean {
+    if (Math.max(this.#seenMs - connection.headSinceMs, connection.longestPauseMs) > BLOCK_MS) {
+      connection.longestPauseMs = 0;
+      this.#suspect(connection);
+    }
     if (!CHANGES.has(apiKey)) return true;
     // The shard may have been blocked earlier in this turn.
     this.#lookForBlock(this.#clock.monotonicMs());
@@ -63,12 +68,14 @@ export class LateRequests {
   #lookForBlock(nowMs: number): void {
     if (nowMs - this.#seenMs > BLOCK_MS) {
       this.#backlogEndMs = nowMs + BACKLOG_MS;
-      for (const connection of this.#connections.all()) {
-        // A request waits only once. Otherwise it would never begin on a disk that blocks each turn.
-        if (!this.#suspects.has(connection)) this.#suspects.set(connection, 'unchecked');
-      }
+      for (const connection of this.#connections.all()) this.#suspect(connection);
     }
     this.#seenMs = nowMs;
+  }
+
+  #suspect(connection: Connection): void {
+    // A request waits only once. Otherwise it would never begin on a disk that blocks each turn.
+    if (!this.#suspects.has(connection)) this.#suspects.set(connection, 'unchecked');
   }
 
   #awaitEnd(connection: Connection): void {
@@ -104,4 +111,4 @@ const BLOCK_MS = 2000;
 /** Time to empty the accept queue. Node takes only one connection in each round of its event loop. */
 const BACKLOG_MS = 10_000;
 const WAIT_MS = 50;
-const GIVEN_UP = 'its client gave up a change while this shard was blocked';
+const GIVEN_UP = 'its client gave up a change that had to wait';

@@ -3,8 +3,9 @@ import { test } from 'node:test';
 import type { Clock } from '../../src/port/clock.ts';
 import { ApiKey } from '../../src/protocol/api_keys.ts';
 import { LateRequests } from '../../src/shard/late_requests.ts';
-import type { Connection } from '../../src/shard/network/connection.ts';
+import { PAUSED_FOR_ARENA, type Connection } from '../../src/shard/network/connection.ts';
 import type { Connections } from '../../src/shard/network/connections.ts';
+import { SmallShard } from './small_shard.ts';
 
 test('a busy shard reads the socket again before it admits a change that has waited (I7)', () => {
   const timers: (() => void)[] = [];
@@ -36,4 +37,18 @@ test('a busy shard reads the socket again before it admits a change that has wai
   deferred.pop()!();
   assert.equal(late.admit(connection, ApiKey.EndTxn), false);
   assert.deepEqual(dropped, [connection]);
+});
+
+test('a change waits for the end of its connection if reading was paused for long (I7)', () => {
+  for (const pauseMs of [1000, 3000]) {
+    const shard = new SmallShard();
+    shard.connect();
+    const [connection] = shard.connections.all();
+    connection!.pause(PAUSED_FOR_ARENA);
+    shard.nowMs += pauseMs;
+    connection!.resume(PAUSED_FOR_ARENA);
+    const late = new LateRequests(shard.connections, { ...shard.requests.clock, schedule: () => ({ cancel() {} }) });
+    late.beginTurn(shard.nowMs);
+    assert.equal(late.admit(connection!, ApiKey.EndTxn), pauseMs === 1000);
+  }
 });

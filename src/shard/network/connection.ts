@@ -70,6 +70,10 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
   hasProduced = false;
   /** True once `LateRequests` has seen a change of this connection. */
   hasSentChange = false;
+  /** Since when the oldest queued frame has been the next to begin. */
+  headSinceMs = Infinity;
+  /** The longest pause of reading that `LateRequests` has not noted yet. */
+  longestPauseMs = 0;
   /** True while the connection is in the shard's list of those with requests to begin. */
   queuedToRun = false;
   /** True while the connection is in the shard's list of those with responses to send. */
@@ -99,6 +103,7 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
   /** True if the client has fetched. Its session and its positions are known only to this shard. */
   #hasFetched = false;
   #pauses = 0;
+  #pausedSinceMs = 0;
   /** True until the kernel has taken all of the last write, whose memory is pinned. */
   isBlocked = false;
   /** When the kernel last took some of that write, and `Socket.writeMark` at that time. */
@@ -183,6 +188,7 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
     if (this.#newest === null) this.#oldest = request;
     else this.#newest.next = request;
     this.#newest = request;
+    this.headSinceMs = request.arrivalMs;
     this.begun++;
     this.#unanswered++;
     if (!isProduce) this.#unansweredAlone++;
@@ -255,6 +261,7 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
   }
 
   frame(place: number, length: number): void {
+    if (this.frames.size === 0) this.headSinceMs = this.lastActivityMs;
     this.frames.push(place, length);
   }
 
@@ -284,7 +291,10 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
 
   /** Stops reading until all reasons to pause are gone. */
   pause(reason: number): void {
-    if (this.#pauses === 0 && this.isOpen) this.socket.pauseReading();
+    if (this.#pauses === 0 && this.isOpen) {
+      this.socket.pauseReading();
+      this.#pausedSinceMs = this.#owner.nowMs();
+    }
     this.#pauses |= reason;
   }
 
@@ -292,8 +302,10 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
     if (this.#pauses === 0) return;
     this.#pauses &= ~reason;
     if (this.#pauses !== 0 || !this.isOpen) return;
+    const nowMs = this.#owner.nowMs();
+    this.longestPauseMs = Math.max(this.longestPauseMs, nowMs - this.#pausedSinceMs);
     // Restarts the time in which the frame must make progress, because it could make none while reading was paused.
-    this.#receiver.mark(this.#owner.nowMs());
+    this.#receiver.mark(nowMs);
     this.socket.resumeReading();
   }
 

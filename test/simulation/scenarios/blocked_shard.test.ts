@@ -14,20 +14,30 @@ const OF_OTHER_SHARD = 1;
 
 function ignore(): void {}
 
+/** Opens connections to the coordinator's node. */
+function connect(scenario: TransactionScenario, count: number): SimClientConnection[] {
+  const { world, internet } = scenario;
+  const network = new SimNetwork(internet.host('teller'), new SimThread(world, 'teller'));
+  const target = { host: scenario.node(COORDINATOR).host.name, port: clientPort };
+  const events = { opened: ignore, closed: ignore };
+  const open = (): SimClientConnection => new SimClientConnection(world, network, target, 'teller', events);
+  const connections = Array.from({ length: count }, open);
+  world.runFor(100);
+  return connections;
+}
+
+function blockShards(scenario: TransactionScenario, nodeId: number, blockMs: number): void {
+  for (const shard of scenario.node(nodeId).process!.threads.slice(1)) shard.stall(blockMs);
+}
+
 /** Opens a connection for each request. Then blocks the coordinator's shards, and sends the requests. */
 function sendToBlocked(
   scenario: TransactionScenario,
   blockMs: number,
   exchanges: wire.Exchange[],
 ): SimClientConnection[] {
-  const { world, internet } = scenario;
-  const { host, process } = scenario.node(COORDINATOR);
-  const network = new SimNetwork(internet.host('teller'), new SimThread(world, 'teller'));
-  const target = { host: host.name, port: clientPort };
-  const events = { opened: ignore, closed: ignore };
-  const connections = exchanges.map(() => new SimClientConnection(world, network, target, 'teller', events));
-  world.runFor(100);
-  for (const shard of process!.threads.slice(1)) shard.stall(blockMs);
+  const connections = connect(scenario, exchanges.length);
+  blockShards(scenario, COORDINATOR, blockMs);
   for (const [at, { call, body }] of exchanges.entries()) connections[at]!.send(call, body, ignore, ignore);
   return connections;
 }
@@ -55,6 +65,23 @@ for (const givesUp of [true, false]) {
     const deletion = wire.exchange([TOPIC, 0], Call.DeleteTopics, 5, body, ({ responses }) => responses[0]!);
     sendLate(scenario, deletion, givesUp);
     assert.equal(scenario.leader(TOPIC) !== undefined, givesUp);
+  });
+
+  test(`an abort behind a slow request is ${givesUp ? 'dropped if its client gave up' : 'executed if it is awaited'} (I7)`, () => {
+    using scenario = new TransactionScenario();
+    const producer = scenario.init('teller', 1);
+    scenario.write(producer, 'first');
+    const [connection] = connect(scenario, 1);
+    // The first request waits for this follower.
+    blockShards(scenario, 3, 3000);
+    const slow = scenario.producing(null, 0, ['key', 'value']);
+    for (const { call, body } of [slow, wire.ending(producer, false)]) {
+      connection!.send(call, body, ignore, ignore);
+    }
+    scenario.world.runFor(1000);
+    if (givesUp) connection!.close();
+    scenario.world.runFor(3000);
+    assert.equal(scenario.settledState(producer), givesUp ? 'Ongoing' : 'CompleteAbort');
   });
 }
 
