@@ -19,7 +19,9 @@ type Timers = Pick<typeof globalThis, 'clearTimeout' | 'setImmediate' | 'setTime
  */
 export function createClock(timers: Timers = globalThis): Clock {
   const { performance } = timers;
-  const originMs = Number(process.hrtime.bigint()) / 1e6 - performance.now();
+  // If the thread loses its core between the two readings, the distance is too small. So the largest of several counts.
+  const distanceMs = (): number => Number(process.hrtime.bigint()) / 1e6 - performance.now();
+  const originMs = Math.max(distanceMs(), distanceMs(), distanceMs());
   return {
     monotonicMs: () => originMs + performance.now(),
     wallMs: () => Date.now(),

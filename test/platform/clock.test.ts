@@ -6,6 +6,13 @@ import { createEntropy } from '../../src/platform/entropy.ts';
 
 const clock = createClock();
 
+test('clocks agree even if a thread is interrupted while it creates its own', () => {
+  let readings = 0;
+  const now = (): number => performance.now() + (readings++ === 0 ? 60_000 : 0);
+  const interrupted = createClock({ clearTimeout, performance: { now }, setImmediate, setTimeout });
+  assert.ok(Math.abs(interrupted.monotonicMs() - clock.monotonicMs()) < 30_000);
+});
+
 test('a timer never fires early, and a cancelled one never fires', async () => {
   let cancelledCame = false;
   const cancelled = clock.schedule(1, () => (cancelledCame = true));
