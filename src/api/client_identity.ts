@@ -9,13 +9,13 @@ import type { Request } from './request.ts';
  * @param idBytesMax cuts the client id. One request can make thousands of calls, and each of them copies it.
  */
 export function clientOf(
-  { clientIdStart, clientIdEnd, origin, session, payer }: Request,
+  { clientIdStart, clientIdEnd, origin, session, payer, arrivalMs }: Request,
   host: ApiHost,
   idBytesMax = 255,
 ): ClientIdentity {
   const end = Math.min(clientIdEnd, clientIdStart + idBytesMax);
   const clientId = clientIdStart < 0 ? '' : host.kernels.decodeText(host.arenaBytes, clientIdStart, end);
   const { principal, isByToken, address } = session;
-  const client = { principal, isByToken, clientId, address, listener: origin.listener };
+  const client = { principal, isByToken, clientId, address, listener: origin.listener, arrivalMs };
   return payer === null ? client : { ...client, payer };
 }

@@ -3,7 +3,6 @@ import { writeRange } from '../base/write_range.ts';
 import { clientCall, type CallHeader, type ClientIdentity } from '../calls/call_header.ts';
 import type { CallKind, EncodedCall } from '../calls/call_kind.ts';
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../metadata/topic_image.ts';
-import { ApiKey } from '../protocol/api_keys.ts';
 import { codecOf } from '../protocol/codec.ts';
 import { LONG_NAMES_MAX } from '../protocol/long_names.ts';
 import { coordinatorPartition } from '../protocol/coordinator_partition.ts';
@@ -67,8 +66,7 @@ export function coordinatorHandler<Q extends Fields, R extends Fields>(
         return host.closeConnection(request, `a ${name} request with denied topics while memory is short`);
       }
       // A group stores the whole client id of each member.
-      let client = clientOf(request, host, Infinity);
-      if (request.apiKey === ApiKey.EndTxn) client = { ...client, arrivalMs: request.arrivalMs };
+      const client = clientOf(request, host, Infinity);
       const { thread, header } = coordinatorOf(key, kind, apiVersion, client, host);
       const write = (writer: ByteWriter): void => {
         if (part === null) writeRange(writer, host.arenaBytes, bodyStart, bodyEnd);

@@ -50,7 +50,7 @@ export interface ClientIdentity {
   readonly listener: number;
   /** Set if another node has received the request, and sent it here in an Envelope. */
   readonly isForwarded?: true;
-  /** When the request began at its shard, on the monotonic clock. Set only for EndTxn. */
+  /** When the request began at its shard, on the monotonic clock. Missing if no shard has received it. */
   readonly arrivalMs?: number;
   /** Its quota of request time on this node, if it has one. */
   readonly payer?: Payer;

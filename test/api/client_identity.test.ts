@@ -20,6 +20,7 @@ test('a forwarded request names its client, and goes on to another node unless i
       clientId: 'test',
       address: socket.remoteAddress,
       listener,
+      arrivalMs: shard.nowMs,
     });
   }
 });
