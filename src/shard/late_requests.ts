@@ -90,7 +90,7 @@ export class LateRequests {
 }
 
 /** Produce is not among these: with `acks=0`, a client closes its connection without giving up. */
-const CHANGES: ReadonlySet<number> = new Set([
+export const CHANGES: ReadonlySet<number> = new Set([
   ...apiTable
     .values()
     .filter(({ permissions }) => /^(?:Create|Alter|Delete)/.test(permissions[0]))

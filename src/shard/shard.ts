@@ -44,6 +44,7 @@ import type { Dispatcher } from './dispatch.ts';
 import { LeaseCheck } from './lease_check.ts';
 import { buildNetwork, type NetworkHost, type ShardNetwork } from './network/shard_network.ts';
 import { nodeView } from './node_view.ts';
+import { OvertakenCalls } from './overtaken_calls.ts';
 import type { LeaderAppends } from './replicas/leader_appends.ts';
 import { buildReplicas, type ReplicasHost, type ShardReplicas } from './replicas/shard_replicas.ts';
 import { verificationExecutor } from './replicas/verification_executor.ts';
@@ -77,6 +78,7 @@ export class Shard implements ChannelHandler {
   readonly #links: TransactionLinks;
   readonly #coordinators: Coordinators;
   readonly #callDispatcher: CallDispatcher;
+  readonly #overtaken = new OvertakenCalls();
   readonly #stop: ShardStop;
   readonly #addressQuotas: AddressQuotas;
   // Each request passes these, so the shard holds them directly.
@@ -303,6 +305,7 @@ export class Shard implements ChannelHandler {
   #execute(call: ReceivedCall, timer: WorkTimer): void {
     // The shard that has received the request has checked only its own heap.
     if (call.client !== null && !fitsIntoHeap(call.body.remaining, this.#ports.threads)) return call.fail();
+    if (!this.#overtaken.admit(call)) return call.fail();
     timer.execute(call, this.#callDispatcher);
   }
 

@@ -140,3 +140,29 @@ test('a shard that was blocked drops an abort whose connection waited to be acce
   scenario.world.runFor(1000);
   assert.equal(scenario.settledState(producer), 'Ongoing');
 });
+
+test('a change that waited for a blocked shard does not undo a later one that came through another shard (I8)', () => {
+  using scenario = new TransactionScenario({ settings: { shards: 3 } });
+  const groups = Array.from({ length: 24 }, (_, at) => `readers-${at}`);
+  const committing = (group: string, offset: number): wire.Exchange =>
+    wire.committingOffsets(null, group, TOPIC, { 0: offset });
+  const commitAll = (connections: SimClientConnection[], offset: number): void => {
+    for (const [at, group] of groups.entries()) {
+      const { call, body } = committing(group, offset);
+      connections[at]!.send(call, body, ignore, ignore);
+    }
+  };
+  const first = connect(scenario, 2 * groups.length);
+  const second = first.splice(groups.length);
+  scenario.must(committing('other', 0));
+  const effect = { kind: 'stall', milliseconds: 3000 } as const;
+  scenario.node(COORDINATOR).disk.faults.arm({ operations: ['write'], path: wire.OFFSETS, effect });
+  scenario.send(committing('other', 1));
+  scenario.world.schedule(200, () => commitAll(first, 5));
+  scenario.world.schedule(2000, () => {
+    for (const connection of first) connection.close();
+    commitAll(second, 7);
+  });
+  scenario.world.runFor(4000);
+  for (const group of groups) assert.deepEqual(scenario.must(wire.fetchingOffsets(group, true)).offsets, { 0: 7 });
+});
