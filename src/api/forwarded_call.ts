@@ -1,5 +1,5 @@
 import type { ByteReader, ByteWriter } from '../base/bytes.ts';
-import { clientCall } from '../calls/call_header.ts';
+import { clientCall, type ClientIdentity } from '../calls/call_header.ts';
 import type { EncodedCall } from '../calls/call_kind.ts';
 import { refusalOf, type Refusal } from '../calls/executor.ts';
 import { CONTROL } from '../calls/thread_calls.ts';
@@ -98,6 +98,11 @@ export function forwardedHandler<Q extends Fields, R extends Fields>(call: Forwa
       const body = checked?.rest ?? received;
       const answered = (answer: ByteReader | null): void => {
         const refusal = answer === null ? null : refusalOf(answer);
+        if (refusal === 'late') {
+          if (request.origin.hasEnded === true) return host.closeConnection(request, GIVEN_UP);
+          // It is not refused twice. Otherwise it would never run on a disk that blocks each turn.
+          return ask({ ...sender, arrivalMs: Infinity });
+        }
         const decided = answer === null || refusal !== null ? null : responses.decode(answer, version);
         request.isForOtherController = kind.route === 'active controller' && hasError(decided, isNotController);
         let converted =
@@ -111,8 +116,11 @@ export function forwardedHandler<Q extends Fields, R extends Fields>(call: Forwa
       const forwarding = onlyThisNode ? 'never' : 'repeatedly';
       const client = clientOf(request, host);
       const sender = request.envelopeId === null ? client : { ...client, isForwarded: true as const };
-      const header = clientCall(kind, sender, { apiVersion: version, forwarding });
-      host.ask(CONTROL, header, write, awaited(request, host, answered));
+      const ask = (from: ClientIdentity): void => {
+        const header = clientCall(kind, from, { apiVersion: version, forwarding });
+        host.ask(CONTROL, header, write, awaited(request, host, answered));
+      };
+      ask(sender);
     },
   };
 }
@@ -141,7 +149,7 @@ function isTooLong(body: object, reader: ByteReader): boolean {
 }
 
 /** Puts the reason for which nothing was executed into the response of `notDone`. */
-function refused<Response>(response: Response, refusal: Refusal, apiKey: number): Response {
+function refused<Response>(response: Response, refusal: Exclude<Refusal, 'late'>, apiKey: number): Response {
   switch (refusal) {
     case 'denied':
       return withError(response, ErrorCode.CLUSTER_AUTHORIZATION_FAILED, missingPermission(apiKey));
@@ -155,6 +163,7 @@ function refused<Response>(response: Response, refusal: Refusal, apiKey: number)
   }
 }
 
+const GIVEN_UP = 'its client gave up a request while the control thread was blocked';
 const NOT_FORWARDED =
   'The active controller accepts no forwarded requests from this broker. Nothing has changed. The log of the broker says why.';
 const RESOURCES_MAX = 150_000;

@@ -22,6 +22,8 @@ export interface RequestOrigin {
   readonly login: ServerLogin | null;
   /** Whether the connection has TLS, so that the kernel cannot send records from their files. */
   readonly isEncrypted: boolean;
+  /** True if the client has closed its side of the connection. */
+  readonly hasEnded?: boolean;
   readonly socket?: Pick<Socket, 'tls' | 'remotePort'>;
   /** Set by the handler of ApiVersions. */
   software?: ClientSoftware;

@@ -70,9 +70,10 @@ export function passingOn<Q extends Fields, R extends Fields>(
  * - `unserved`: the node to which its route leads does not serve its API.
  * - `denied`: the client lacks the permission that the whole request needs.
  * - `not forwarded`: the active controller does not accept the Envelopes of this node.
+ * - `late`: the call has waited so long for control that its client may have given up. Only the caller can tell.
  */
 export type Refusal = (typeof REFUSALS)[number];
-const REFUSALS = ['unserved', 'denied', 'not forwarded'] as const;
+const REFUSALS = ['unserved', 'denied', 'not forwarded', 'late'] as const;
 
 /** Answers a call that was not executed. */
 export function refuse(call: ReceivedCall, refusal: Refusal): void {

@@ -178,6 +178,8 @@ export class ControllerLink {
   ): Executor {
     assert(kind.route === 'active controller', 'the table routes a forwarded call to the active controller');
     const executeCall = (received: ReceivedCall): void => {
+      const waitedMs = this.#clock.monotonicMs() - (received.client?.arrivalMs ?? Infinity);
+      if (received.forwarding === 'repeatedly' && waitedMs > LATE_MS) return refuse(received, 'late');
       const bodyBytes = received.body.remaining;
       if (!this.#held.hasSpaceFor(received, bodyBytes)) return received.fail();
       const isLarge = bodyBytes > SMALL_REQUEST_BYTES_MAX;
@@ -361,6 +363,8 @@ export class ControllerLink {
 
 /** As long as clients wait for a response by default. */
 const REQUEST_TIMEOUT_MS = 30_000;
+/** After this time in the ring, for example while a disk blocks this thread, the client of a call may have given up. */
+const LATE_MS = 2000;
 const SMALL_REQUEST_BYTES_MAX = 64 * 1024;
 /** Further reassignments wait behind others. */
 const MOVE_CONNECTIONS_MAX = 8;

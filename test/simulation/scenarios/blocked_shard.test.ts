@@ -11,6 +11,13 @@ import { TOPIC, TransactionScenario } from './transaction_scenario.ts';
 const COORDINATOR = 2;
 /** A partition whose owner is not the shard of the coordinator. */
 const OF_OTHER_SHARD = 1;
+const DELETION = wire.exchange(
+  [TOPIC, 0],
+  Call.DeleteTopics,
+  5,
+  { topics: [], topicNames: [TOPIC], timeoutMs: 30_000 },
+  ({ responses }) => responses[0]!,
+);
 
 function ignore(): void {}
 
@@ -61,9 +68,18 @@ for (const givesUp of [true, false]) {
 
   test(`a shard that was blocked ${givesUp ? 'drops a deletion that its client gave up' : 'executes an awaited deletion'}`, () => {
     using scenario = new TransactionScenario();
-    const body = { topics: [], topicNames: [TOPIC], timeoutMs: 30_000 };
-    const deletion = wire.exchange([TOPIC, 0], Call.DeleteTopics, 5, body, ({ responses }) => responses[0]!);
-    sendLate(scenario, deletion, givesUp);
+    sendLate(scenario, DELETION, givesUp);
+    assert.equal(scenario.leader(TOPIC) !== undefined, givesUp);
+  });
+
+  test(`a deletion that waited for a blocked control thread is ${givesUp ? 'dropped if its client gave up' : 'executed if it is awaited'}`, () => {
+    using scenario = new TransactionScenario({ replicas: [[3]] });
+    const [connection] = connect(scenario, 1);
+    scenario.node(COORDINATOR).process!.threads[0]!.stall(2400);
+    connection!.send(DELETION.call, DELETION.body, ignore, ignore);
+    scenario.world.runFor(1000);
+    if (givesUp) connection!.close();
+    scenario.world.runFor(3000);
     assert.equal(scenario.leader(TOPIC) !== undefined, givesUp);
   });
 
