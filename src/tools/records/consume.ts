@@ -66,10 +66,11 @@ export async function consume(
     patienceMs: options.timeout,
     warn: (sentence) => tell(`warning: ${sentence}`),
   };
-  if (stream.isTTY && reading.until.length === 0 && options.count === undefined) {
-    tell('Reading until Ctrl-C; with -e, it stops at the end.');
-  }
+  const hasEnd = reading.until.length > 0 || options.count !== undefined;
+  if (stream.isTTY && !hasEnd) tell('Reading until Ctrl-C; with -e, it stops at the end.');
   await (options.group === undefined ? readAlone(reading, options) : readInGroup(reading, options.group, options));
+  // The next command of a script may delete what this one was to save.
+  if (hasEnd && interruption.aborted) throw new AdminError('invalid', 'interrupted before the end');
   return 0;
 }
 

@@ -190,6 +190,15 @@ describe('consume', { timeout: hangLimitMs }, () => {
     equal(await consume('paid -e -f %v --uncommitted'), 'AbCde');
   });
 
+  test('fails if Ctrl-C comes before the end that it was given', async () => {
+    await produce('saved', numberedLines(30_000));
+    const beforeWrite = ({ interruption }: Run): null => (interruption.abort(), null);
+    for (const end of ['-e', '-n 30000', '--until-offset 30000', '-e -g saver']) {
+      match(await run(`consume saved ${end}`, { beforeWrite }).failure(), /interrupted before the end/, end);
+    }
+    await run('consume saved', { beforeWrite }).text();
+  });
+
   test('escapes records on a terminal', async () => {
     await produce('controls --whole -k \x07 -H a=\r', Buffer.from('\x1b[2J\n\xff', 'latin1'));
     equal(
