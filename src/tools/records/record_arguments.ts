@@ -2,7 +2,15 @@ import type { Command } from 'commander';
 import { MOMENT_FORMS, parseMoment } from '../../admin/moments.ts';
 import type { Position } from '../../admin/records/read_ranges.ts';
 import { CODEC_NAMES } from '../../admin/records/record_bytes.ts';
-import { duration, keyValues, moment, numberList, single, wholeNumber } from '../common/argument_parsers.ts';
+import {
+  duration,
+  keyValues,
+  moment,
+  numberList,
+  single,
+  wholeNumber,
+  type KeyValue,
+} from '../common/argument_parsers.ts';
 import { addClientOptions } from '../common/client_arguments.ts';
 import { withCluster } from '../common/cluster_command.ts';
 import { mustBe } from '../common/commander_errors.ts';
@@ -34,11 +42,15 @@ function addProduceOptions(command: Command): Command {
   const option = command.createOption.bind(command);
   command.argument('<topic>', 'where the records go').argument('[files...]', 'what to read (default: standard input)');
   const options = [
-    option('-k, --key <key>', 'the key of every record').argParser(single(String)).conflicts('keySeparator'),
+    option('-k, --key <key>', 'the key of every record')
+      .argParser(single((text) => inUtf8(text, 'use --key-encoding hex')))
+      .conflicts('keySeparator'),
     option('-K, --key-separator <text>', 'each line has a key in front of this text, such as : or \\t').argParser(
       separator,
     ),
-    option('-H, --header <name=value>', 'a header of every record; may be repeated').argParser(keyValues),
+    option('-H, --header <name=value>', 'a header of every record; may be repeated').argParser(
+      (text, before?: KeyValue[]) => keyValues(inUtf8(text, 'use --json'), before),
+    ),
     option(
       '-p, --partition <number>',
       "the partition of every record (default: by key, as in Java's producer)",
@@ -108,7 +120,12 @@ function addSharedOptions(command: Command): Command {
 }
 
 function separator(text: string): Buffer {
-  return text === '' ? mustBe('at least one byte long') : unescaped(text);
+  return text === '' ? mustBe('at least one byte long') : unescaped(inUtf8(text, 'write \\xNN'));
+}
+
+/** Node replaces the other bytes of an argument, so different keys would become one, of which compaction keeps one record. */
+function inUtf8(text: string, advice: string): string {
+  return text.includes('\ufffd') ? mustBe(`in UTF-8. For other bytes, ${advice}`) : text;
 }
 
 function groupId(text: string): string {

@@ -49,6 +49,12 @@ describe('produce', { timeout: hangLimitMs }, () => {
     );
   });
 
+  test('refuses options whose bytes were not UTF-8, because different keys would become one', async () => {
+    for (const option of ['-k M\ufffdller', '-H name=\ufffd', '-K \ufffd', '-D \ufffd']) {
+      match(await run(`produce latin ${option}`).failure(), /must be in UTF-8/, option);
+    }
+  });
+
   test('stops at a line that the terminal has cut', async () => {
     const whole = `${'x'.repeat(4094)}\n`;
     const input = Object.assign(new PassThrough().end(`${whole}x${whole}`), { isTTY: true });
