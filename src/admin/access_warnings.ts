@@ -24,6 +24,9 @@ export function aclWarnings({ principal, operation, resourceType, resourceName, 
   } else if (/[^\\], +[A-Z]+ ?=|^User:[A-Z]+ =/.test(principal)) {
     warnings.push(`"${principal}" matches no certificate; leave out the spaces around , and =, as in CN=a,O=b`);
   }
+  for (const name of [principal, resourceName].filter((one) => one.includes('\ufffd'))) {
+    warnings.push(`"${name}" was not entered in UTF-8, and has lost a character; enter it again`);
+  }
   if (resourceType === 'user' && !/^User:|^\*$/.test(resourceName)) {
     warnings.push(`"${resourceName}" matches no owner of tokens; put User: in front of it`);
   }

@@ -20,6 +20,8 @@ test('warns of ACLs that do not cover what they seem to', () => {
   match(warningsWith({ resourceName: '*', pattern: 'prefixed' }).join(), /no wildcard/);
   match(warningsWith({ resourceName: 'a,b' }).join(), /matches no topic/);
   match(warningsWith({ principal: 'user:bob' }).join(), /matches no user/);
+  match(warningsWith({ principal: 'User:M\ufffdller' }).join(), /not entered in UTF-8/);
+  match(warningsWith({ resourceType: 'group', resourceName: 'b\ufffdro' }).join(), /not entered in UTF-8/);
   match(warningsWith({ principal: 'User: bob' }).join(), /the space/);
   match(warningsWith({ principal: 'User:app-*' }).join(), /no wildcard/);
   match(warningsWith({ resourceType: 'cluster', operation: 'write' }).join(), /write is no operation of a cluster/);
