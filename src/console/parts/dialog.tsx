@@ -1,14 +1,16 @@
 /** Dialogs and confirmations live outside the views, so that new data never changes what an open dialog is about. */
-import type { ComponentChildren as Children, VNode } from 'preact';
+import { type ComponentChildren as Children, Fragment, type VNode } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 
 import { useSession } from '../state/session.ts';
 import { Name } from './text.tsx';
 
 let overlays: { setDialog(dialog: VNode | null): void; setToast(text: string): void };
+let openings = 0;
 
+/** The browser reports a close only in its next frame, so the former dialog may still be there. The key replaces it. */
 export function openDialog(dialog: VNode): void {
-  overlays.setDialog(dialog);
+  overlays.setDialog(<Fragment key={++openings}>{dialog}</Fragment>);
 }
 
 /** The browser then returns the focus to where it was. */
@@ -51,7 +53,11 @@ export function Dialog({ title, children }: { title: string; children: Children 
     return () => removeEventListener('hashchange', closeDialog);
   }, []);
   return (
-    <dialog ref={element} aria-labelledby="dialog-title" onClose={() => overlays.setDialog(null)}>
+    <dialog
+      ref={element}
+      aria-labelledby="dialog-title"
+      onClose={({ currentTarget }) => currentTarget.isConnected && overlays.setDialog(null)}
+    >
       <h2 id="dialog-title">
         <Name of={title} />
       </h2>

@@ -391,6 +391,21 @@ describe('the console of a cluster', { skip }, () => {
     await ui.page.keyboard.press('Escape');
   });
 
+  test('a dialog opens at once after another has closed', async () => {
+    await ui.visit('topic?name=notes');
+    await ui.press('Produce');
+    await ui.see('Produce to notes');
+    // The browser tells of the close only in its next frame.
+    await ui.page.evaluate(`new Promise((resolve) => {
+      const dialog = document.querySelector('dialog');
+      dialog.addEventListener('close', resolve);
+      dialog.close();
+      document.querySelector('.jump').click();
+    })`);
+    deepEqual(await ui.page.locator('dialog[open] h2').allTextContents(), ['Jump to']);
+    await ui.page.keyboard.press('Escape');
+  });
+
   test('live tabs leave connections for the others', async (t) => {
     const place = 'topic?name=orders&order=live';
     const tabs = await Promise.all([1, 2, 3, 4].map(() => ui.newTab()));
