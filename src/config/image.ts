@@ -39,7 +39,8 @@ export function checkDefaultFile(root: string, files: Files, findings: Findings)
   const path = `${root}/etc/kafka/docker/server.properties`;
   if (!exists(path, files)) return;
   findings.errors.push(
-    `this image does not read ${path}; mount it in /mnt/shared/config, or remove it if it is unused`,
+    `this image does not read ${path}; if a KAFKA_* variable sets a key, remove the file, because Kafka ignored it too; ` +
+      'otherwise mount it in /mnt/shared/config',
   );
 }
 

@@ -83,7 +83,7 @@ test('a mounted file that cannot be read is not taken for none', () => {
 
 test("a file over the defaults of Kafka's image stops a node that has no start file", () => {
   const files = { '/etc/kafka/docker/server.properties': 'log.retention.ms=-1' };
-  match(inImage({}, files, { file: null }).errors.join(), /mount it in \/mnt\/shared\/config/);
+  match(inImage({}, files, { file: null }).errors.join(), /if a KAFKA_.+ remove.+ mount it in \/mnt\/shared\/config/);
   deepEqual(inImage({}, files).errors, []);
 });
 
