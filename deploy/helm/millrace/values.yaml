@@ -46,7 +46,8 @@ security:
   # certificates: the same with the certificate in tls.secretName.
   mode: none
   # A Secret with the keys cluster-secret and, unless the mode is none, admin-password. The mode certificates also needs
-  # node-password. These passwords cannot contain quotes or backslashes. Empty: the chart makes one, and keeps it.
+  # node-password. These passwords cannot contain quotes, backslashes or line ends, such as the one that `echo` adds.
+  # Empty: the chart makes one, and keeps it.
   existingSecret: ''
   # A Secret whose keys are SCRAM users, and whose values are their passwords. Each install and upgrade sets them.
   usersSecret: ''
