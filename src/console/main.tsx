@@ -10,7 +10,7 @@ import { Session } from './state/session.ts';
 import { stored, whenEmptiedElsewhere } from './state/stored.ts';
 
 function Console(): VNode {
-  const query = useQuery<SessionState>('/session', {}, { pauseMs: 30_000, alsoAfter: 'session' });
+  const query = useQuery<SessionState>('/session', {}, { pauseMs: 30_000, alsoAfter: ['session'] });
   const session = query.data;
   if (!session?.principal) {
     return (

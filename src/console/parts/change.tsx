@@ -57,8 +57,9 @@ export function Change<Plan = undefined>(props: ChangeProps<Plan>): VNode {
         closeDialog();
         if (props.next) location.assign(props.next);
       }
+      setTimeout(() => apiEvents.dispatchEvent(new Event('changed')));
       // Brokers learn of a change a moment after the controller has confirmed it.
-      for (const delayMs of [0, 500]) setTimeout(() => apiEvents.dispatchEvent(new Event('changed')), delayMs);
+      setTimeout(() => apiEvents.dispatchEvent(new Event('applied')), 500);
     } catch (error) {
       const { message } = error as Error;
       if (form.isConnected) setFailure(message);

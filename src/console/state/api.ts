@@ -6,7 +6,10 @@ import { store, stored } from './stored.ts';
 /** A node gives up on a request after 25 seconds. One that is silent for longer hangs. */
 const RESPONSE_MS_MAX = 30_000;
 
-/** Tells of `changed` after a change by this user, of `session` when the login may have begun or ended, and of `logout`. */
+/**
+ * Tells of `changed` after a change by this user, and of `applied` when all brokers should know of it. Also tells of `session`
+ * when the login may have begun or ended, and of `logout`.
+ */
 export const apiEvents = new EventTarget();
 
 export class ApiError extends Error {

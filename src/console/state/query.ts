@@ -20,7 +20,7 @@ export interface Query<Data> {
 export function useQuery<Data>(
   path: string,
   parameters: Parameters = {},
-  { pauseMs = PAUSE_MS, alsoAfter = 'changed' } = {},
+  { pauseMs = PAUSE_MS, alsoAfter = ['changed', 'applied'] } = {},
 ): Query<Data> {
   const [query, setQuery] = useState<Query<Data>>({});
   useEffect(() => {
@@ -49,11 +49,11 @@ export function useQuery<Data>(
     };
     poll();
     document.addEventListener('visibilitychange', poll);
-    apiEvents.addEventListener(alsoAfter, poll);
+    for (const name of alsoAfter) apiEvents.addEventListener(name, poll);
     return () => {
       stop();
       document.removeEventListener('visibilitychange', poll);
-      apiEvents.removeEventListener(alsoAfter, poll);
+      for (const name of alsoAfter) apiEvents.removeEventListener(name, poll);
     };
   }, [path + queryOf(parameters), pauseMs]);
   return query;
