@@ -23,6 +23,7 @@ export function shrinkCluster(request: ShrinkRequest, output: Output, pauseMs = 
 
 async function shrink(settings: ClientSettings, size: Size, output: Output, pauseMs: number): Promise<Result | string> {
   const leftNodeIds = new Set<number>();
+  const toldNodeIds = new Set<number>();
   let shown: string | null = null;
   const show = (text: string): void => {
     if (text !== shown) output.complain(`${visibleText(text)}\n`);
@@ -44,8 +45,8 @@ async function shrink(settings: ClientSettings, size: Size, output: Output, paus
       return { text, note: '', facts: { leftNodeIds: [...leftNodeIds] }, exitCode: 0 };
     }
     for (const { nodeId } of plan.surplus) leftNodeIds.add(nodeId);
-    const problem = plan.untold.length === 0 ? null : await tellToLeave(settings, plan, shown !== null);
-    if (problem?.isFinal) return problem.why;
+    const problem = plan.untold.length === 0 ? null : await tellToLeave(settings, plan, shown !== null, toldNodeIds);
+    if (problem?.isFinal) return [problem.why, ...(await cancelLeaves(settings, plan, toldNodeIds))].join(' ');
     const states = plan.surplus.map(
       ({ nodeId, address, progress }) =>
         `node ${nodeId} at ${address.host}${progress === null ? '' : ` (${progress})`}`,
@@ -59,11 +60,12 @@ interface Problem {
   readonly isFinal: boolean;
 }
 
-/** Tells all nodes at once, so that none gets the partitions of another. If one must stay, the others stay too. */
+/** Tells all nodes at once, so that none gets the partitions of another. Adds those that agree to `toldNodeIds`. */
 async function tellToLeave(
   settings: ClientSettings,
   { untold, stayingBrokers }: ShrinkPlan,
   hasBegun: boolean,
+  toldNodeIds: Set<number>,
 ): Promise<Problem | null> {
   const widest = await widestPartition(settings);
   if (typeof widest === 'string') return { why: widest, isFinal: !hasBegun };
@@ -71,22 +73,31 @@ async function tellToLeave(
     const why = `${widest.name} has ${widest.replicas} replicas, but only ${stayingBrokers} brokers would stay. Give it fewer replicas first.`;
     return { why, isFinal: true };
   }
-  for (const [at, { nodeId }] of untold.entries()) {
+  for (const { nodeId } of untold) {
     let isFinal = false;
     const outcome = await converse(settings, LEAVE, async (connection) => {
       const response = await connection.ask(LEAVE, () => ({ nodeId, isCancelled: false }));
       isFinal = !(response instanceof NoResponse) && REFUSALS.includes(response.errorCode);
       return response;
     });
-    if (typeof outcome !== 'string') continue;
-    const whys = [outcome];
-    for (const told of isFinal ? untold.slice(0, at) : []) {
-      const kept = await ask(settings, LEAVE, { nodeId: told.nodeId, isCancelled: true });
-      if (typeof kept === 'string') whys.push(`Node ${told.nodeId} leaves all the same: ${kept}`);
-    }
-    return { why: whys.join(' '), isFinal };
+    if (typeof outcome === 'string') return { why: outcome, isFinal };
+    toldNodeIds.add(nodeId);
   }
   return null;
+}
+
+/** If one node must stay, the others stay too. Returns a sentence for each that cannot be kept. */
+async function cancelLeaves(
+  settings: ClientSettings,
+  { surplus }: ShrinkPlan,
+  toldNodeIds: ReadonlySet<number>,
+): Promise<string[]> {
+  const failures: string[] = [];
+  for (const { nodeId } of surplus.filter((node) => toldNodeIds.has(node.nodeId))) {
+    const kept = await ask(settings, LEAVE, { nodeId, isCancelled: true });
+    if (typeof kept === 'string') failures.push(`Node ${nodeId} leaves all the same: ${kept}`);
+  }
+  return failures;
 }
 
 /**

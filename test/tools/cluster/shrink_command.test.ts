@@ -1,4 +1,4 @@
-import { equal } from 'node:assert/strict';
+import { equal, match } from 'node:assert/strict';
 import { test } from 'node:test';
 import { ZERO_UUID } from '../../../src/base/uuid.ts';
 import { codecOf } from '../../../src/protocol/codec.ts';
@@ -26,14 +26,13 @@ const NODE = {
   progress: null,
 };
 
-test('shrinking outlasts the election after the first node has left', async () => {
-  const nodes = [0, 1, 2].map((nodeId) => ({ ...NODE, nodeId, address: { host: `k-${nodeId}`, port: 9093 } }));
-  const errorCodes = [ErrorCode.NONE, ErrorCode.NOT_CONTROLLER, ErrorCode.NONE];
+const threeNodes = () => [0, 1, 2].map((nodeId) => ({ ...NODE, nodeId, address: { host: `k-${nodeId}`, port: 9093 } }));
+
+/** Shrinks these nodes to one. `leave` returns the error code for each LEAVE request. */
+async function shrink(nodes: ReturnType<typeof threeNodes>, leave: () => ErrorCode) {
   await using server = await FakeServer.serving((apiKey, writer) => {
     if (apiKey === leaveResponse.apiKey) {
-      const errorCode = errorCodes.shift()!;
-      codecOf(leaveResponse).encode(writer, 0, { ...DONE, errorCode, nodeId: nodes[1]!.nodeId });
-      if (errorCode === ErrorCode.NONE) nodes.splice(1, 1);
+      codecOf(leaveResponse).encode(writer, 0, { ...DONE, nodeId: nodes[1]!.nodeId, errorCode: leave() });
     } else if (apiKey === describeMembersResponse.apiKey) {
       codecOf(describeMembersResponse).encode(writer, 0, { ...DONE, ...OWN, nodes });
     } else if (apiKey === metadataResponse.apiKey) {
@@ -44,10 +43,29 @@ test('shrinking outlasts the election after the first node has left', async () =
   let printed = '';
   const print = (text: string): void => void (printed += text);
   const client = { servers: server.address, commandConfig: null, output: 'text' } as const;
-  equal(
-    await shrinkCluster({ hosts: 'k-{ordinal}', count: 1, client }, { say: print, complain: print }, 0),
-    0,
-    printed,
-  );
+  const exitCode = await shrinkCluster({ hosts: 'k-{ordinal}', count: 1, client }, { say: print, complain: print }, 0);
+  return { exitCode, printed };
+}
+
+test('shrinking outlasts the election after the first node has left', async () => {
+  const nodes = threeNodes();
+  const errorCodes = [ErrorCode.NONE, ErrorCode.NOT_CONTROLLER, ErrorCode.NONE];
+  const { exitCode, printed } = await shrink(nodes, () => {
+    const errorCode = errorCodes.shift()!;
+    if (errorCode === ErrorCode.NONE) nodes.splice(1, 1);
+    return errorCode;
+  });
+  equal(exitCode, 0, printed);
   equal(nodes.length, 1);
+});
+
+test('a refusal after an election cancels the leave that began before it', async () => {
+  const nodes = threeNodes();
+  const errorCodes = [ErrorCode.NONE, ErrorCode.NOT_CONTROLLER, ErrorCode.INVALID_REQUEST];
+  const { exitCode, printed } = await shrink(nodes, () => {
+    Object.assign(nodes[1]!, { state: MemberState.LEAVING });
+    return errorCodes.shift() ?? ErrorCode.INVALID_REQUEST;
+  });
+  equal(exitCode, 2);
+  match(printed, /Node 1 leaves all the same/);
 });
