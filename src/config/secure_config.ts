@@ -49,6 +49,9 @@ export function readSecure(values: ConfigValues, findings: Findings): SecureConf
   }
   const adminPassword = values.textOrNull('millrace.admin.password');
   if (hasLostCharacters(adminPassword ?? '')) findings.error(values, 'millrace.admin.password', 'must be in UTF-8');
+  if (/[\r\n]/.test(adminPassword ?? '')) {
+    findings.error(values, 'millrace.admin.password', 'must not contain a line end, such as the one that echo adds');
+  }
   return { secrets, adminPassword, hosts };
 }
 
