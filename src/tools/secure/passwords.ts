@@ -103,8 +103,9 @@ async function alterUsers(
       if (errorCode === ErrorCode.NONE) continue;
       if (errorCode !== ErrorCode.RESOURCE_NOT_FOUND) return `says of ${name}: ${errorMessage ?? `error ${errorCode}`}`;
     }
-    // A request can change only one credential of a user.
-    for (const { mechanism, ...salted } of saltAnew(ports, password, before.results[0]?.credentialInfos)) {
+    // A request can change only one credential of a user. The strongest comes first, because a kept user gets no second try.
+    const credentials = saltAnew(ports, password, before.results[0]?.credentialInfos).toReversed();
+    for (const { mechanism, ...salted } of credentials) {
       const upsertions = [{ name, mechanism: mechanism.type, ...salted }];
       const response = await connection.ask(ALTER_USERS, () => ({ deletions: [], upsertions }));
       if (response instanceof NoResponse) return response;

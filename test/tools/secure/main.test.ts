@@ -11,7 +11,7 @@ import { run, scratchDirectory } from '../../cli/run_command.ts';
 import { FakeServer } from '../common/fake_server.ts';
 
 const directory = scratchDirectory();
-const [ALICE, SHA_256_WITH_8192] = ['06616c696365', '0100002000'];
+const [ALICE, SHA_512_WITH_8192] = ['06616c696365', '0200002000'];
 const [ONE, TWO] = ['9f86d081884c7d659a2feaa0c55ad015', '2c26b46b68ffc68ff99b453c1d304134'];
 
 test('the authorities follow from the secrets, without a node', async () => {
@@ -31,7 +31,7 @@ test('no authority follows from a secret that a node would refuse', async () => 
   match(complained, /millrace.cluster.secret must be .* line end/);
 });
 
-/** Sets a password at a broker that never answers the change. Alice has SCRAM-SHA-256 with 8,192 iterations there. */
+/** Sets a password at a broker that never answers the change. Alice has SCRAM-SHA-512 with 8,192 iterations there. */
 async function setUnanswered(): Promise<{ problem: string | null; change: string }> {
   let change = '';
   await using broker = await FakeServer.receiving((socket, frame) => {
@@ -43,7 +43,7 @@ async function setUnanswered(): Promise<{ problem: string | null; change: string
     // No error, and the two APIs for SCRAM credentials in version 0.
     if (apiKey === ApiKey.ApiVersions) respond('000000000002003200000000003300000000');
     else if (apiKey === ApiKey.AlterUserScramCredentials) change = frame.toString('hex');
-    else respond(`000000000000000002${ALICE}00000002${SHA_256_WITH_8192}000000`);
+    else respond(`000000000000000002${ALICE}00000002${SHA_512_WITH_8192}000000`);
   });
   const settings = clientSettingsOf({ servers: broker.address, commandConfig: null, output: 'text' }) as ClientSettings;
   const problem = await setPasswords({ ...settings, requestTimeoutMs: 1000 }, new Map([['alice', 'secret']]));
@@ -51,7 +51,7 @@ async function setUnanswered(): Promise<{ problem: string | null; change: string
 }
 
 test('a new password keeps the iterations of the old one', async () => {
-  match((await setUnanswered()).change, new RegExp(ALICE + SHA_256_WITH_8192));
+  match((await setUnanswered()).change, new RegExp(ALICE + SHA_512_WITH_8192));
 });
 
 test('a broker that leaves a change of a password unanswered is not called the wrong one', async () => {
