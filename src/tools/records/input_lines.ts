@@ -110,16 +110,22 @@ function conversionOf(head: Buffer<ArrayBuffer>): [Conversion, Buffer<ArrayBuffe
   if (mark === 'fffe0000' || mark === '0000feff') throw new AdminError('invalid', `the input is in UTF-32; ${ADVICE}`);
   if (!/^(?:fffe|feff)/.test(mark)) return [(chunk) => chunk, head.subarray(mark.startsWith('efbbbf') ? 3 : 0)];
   const decoder = new TextDecoder(mark.startsWith('fffe') ? 'utf-16le' : 'utf-16be', { fatal: true });
+  let tail = '';
   const convert: Conversion = (chunk, isLast) => {
     try {
-      return Buffer.from(decoder.decode(chunk, { stream: !isLast }));
+      const text = decoder.decode(chunk, { stream: !isLast });
+      tail = (tail + text.slice(-3)).slice(-3);
+      if (!isLast || !APPENDED_LINE.test(tail)) return Buffer.from(text);
     } catch {
-      throw new AdminError('invalid', `the input begins as UTF-16, but does not go on like that; ${ADVICE}`);
+      // These bytes are no UTF-16 at all.
     }
+    throw new AdminError('invalid', `the input begins as UTF-16, but does not go on like that; ${ADVICE}`);
   };
   return [convert, head];
 }
 
+/** The end of a line in ASCII, read as UTF-16LE. Windows' tools append such lines to the files that PowerShell writes. */
+const APPENDED_LINE = /[\u2020-\u7e7e]{2}[\u0a0d\u0a20-\u0a7e]$/;
 const ADVICE = 'save text as UTF-8, and send binary data with --whole or --delimiter';
 const LINE_BYTES_MAX = 64 * 1024 * 1024;
 const MARK_BYTES_MAX = 4;
