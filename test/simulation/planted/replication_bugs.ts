@@ -198,7 +198,7 @@ export const replicationBugs: readonly PlantedBug[] = [
           },
       ),
   ),
-  replicationBug('slow-for-ever', 30, 'a replica never leads again after its disk was slow', /I17/, () =>
+  replicationBug('slow-for-ever', 39, 'a replica never leads again after its disk was slow', /I17/, () =>
     replaceMethod(
       ReplicaDirectories.prototype,
       'setUnfit',
