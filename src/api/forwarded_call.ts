@@ -10,6 +10,7 @@ import { hasError, withError } from '../protocol/response_errors.ts';
 import type { Decoded, Encodable, EncodableInSteps, Fields, Message } from '../protocol/schema_language.ts';
 import { CLUSTER } from '../security/authorizer/operations.ts';
 import { Rights } from '../security/authorizer/rights.ts';
+import { afterReading } from './after_reading.ts';
 import { clientOf } from './client_identity.ts';
 import { mayAskControl, missingPermission } from './cluster_permission.ts';
 import { awaited } from './gathering.ts';
@@ -98,11 +99,7 @@ export function forwardedHandler<Q extends Fields, R extends Fields>(call: Forwa
       const body = checked?.rest ?? received;
       const answered = (answer: ByteReader | null): void => {
         const refusal = answer === null ? null : refusalOf(answer);
-        if (refusal === 'late') {
-          if (request.origin.hasEnded === true) return host.closeConnection(request, GIVEN_UP);
-          // It is not refused twice. Otherwise it would never run on a disk that blocks each turn.
-          return ask({ ...sender, arrivalMs: Infinity });
-        }
+        if (refusal === 'late') return afterReading(host.clock, awaited<void>(request, host, askUnlessGivenUp));
         const decided = answer === null || refusal !== null ? null : responses.decode(answer, version);
         request.isForOtherController = kind.route === 'active controller' && hasError(decided, isNotController);
         let converted =
@@ -119,6 +116,11 @@ export function forwardedHandler<Q extends Fields, R extends Fields>(call: Forwa
       const ask = (from: ClientIdentity): void => {
         const header = clientCall(kind, from, { apiVersion: version, forwarding });
         host.ask(CONTROL, header, write, awaited(request, host, answered));
+      };
+      const askUnlessGivenUp = (): void => {
+        if (request.origin.hasEnded === true) return host.closeConnection(request, GIVEN_UP);
+        // It is not refused twice. Otherwise it would never run on a disk that blocks each turn.
+        ask({ ...sender, arrivalMs: Infinity });
       };
       ask(sender);
     },

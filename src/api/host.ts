@@ -150,7 +150,7 @@ export interface ApiHost extends HostView {
   /** For this time, neither reads the request's connection nor begins its next requests. The response says so. */
   throttle(request: Request, throttleMs: number): void;
 
-  /** Has a thread execute a call; see `ThreadCalls.ask`. Handlers wait for its answer with `Gathering` or `awaited`. */
+  /** Has a thread execute a call, from any event; see `ThreadCalls.ask`. Handlers wait with `Gathering` or `awaited`. */
   ask(
     thread: number,
     header: CallHeader,

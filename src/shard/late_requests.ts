@@ -1,3 +1,4 @@
+import { afterReading } from '../api/after_reading.ts';
 import { apiTable } from '../api/table.ts';
 import type { Clock } from '../port/clock.ts';
 import { ApiKey } from '../protocol/api_keys.ts';
@@ -80,12 +81,10 @@ export class LateRequests {
 
   #awaitEnd(connection: Connection): void {
     this.#suspects.set(connection, 'waiting');
-    const proceed = (): void => {
+    afterReading(this.#clock, () => {
       this.#suspects.set(connection, 'waited');
       this.#connections.run(connection);
-    };
-    // A busy shard may not have read this socket again when the timer fires. Deferring lets it read first.
-    this.#clock.schedule(WAIT_MS, () => this.#clock.defer(proceed));
+    });
   }
 }
 
@@ -110,5 +109,4 @@ export const CHANGES: ReadonlySet<number> = new Set([
 const BLOCK_MS = 2000;
 /** Time to empty the accept queue. Node takes only one connection in each round of its event loop. */
 const BACKLOG_MS = 10_000;
-const WAIT_MS = 50;
 const GIVEN_UP = 'its client gave up a change that had to wait';

@@ -416,7 +416,8 @@ export class Requests implements ApiHost, AppendSink {
     write: (writer: ByteWriter) => void,
     answered: (response: ByteReader | null) => void,
   ): void {
-    const { calls, timer } = this.#options;
+    const { calls, timer, wakeUnlessInTurn } = this.#options;
+    wakeUnlessInTurn();
     const counted = calls.waiting < UNCOUNTED_CALLS_MAX ? answered : this.#waitingCalls.admit(header.kind, answered);
     if (counted === null) return answered(null);
     const payer = header.client?.payer;

@@ -101,6 +101,18 @@ for (const givesUp of [true, false]) {
   });
 }
 
+test('a deletion that waited for control is dropped if the shard reads the end of its connection just afterwards', () => {
+  using scenario = new TransactionScenario({ replicas: [[3]] });
+  const [connection] = connect(scenario, 1);
+  scenario.node(COORDINATOR).process!.threads[0]!.stall(2400);
+  connection!.send(DELETION.call, DELETION.body, ignore, ignore);
+  // A real shard reads the end this late if it was blocked too, and another request lies before the end.
+  scenario.world.runFor(2425);
+  connection!.close();
+  scenario.world.runFor(2000);
+  assert.notEqual(scenario.leader(TOPIC), undefined);
+});
+
 test('a write that hangs does not hold back the aborts that began in its turn (I7)', () => {
   using scenario = new TransactionScenario({ replicas: [[COORDINATOR], [COORDINATOR]] });
   const node = scenario.node(COORDINATOR);
