@@ -1,5 +1,5 @@
 import type { CallHeader } from '../calls/call_header.ts';
-import { callKinds } from '../calls/table.ts';
+import { Call, callKinds } from '../calls/table.ts';
 import { ApiKey } from '../protocol/api_keys.ts';
 import { javaHashCode } from '../protocol/coordinator_partition.ts';
 import { CHANGES } from './late_requests.ts';
@@ -17,7 +17,9 @@ export class OvertakenCalls {
   admit({ kind, slot, client }: CallHeader): boolean {
     if (client?.arrivalMs === undefined || !IS_CHANGE[kind.id]) return true;
     const { address, clientId, arrivalMs } = client;
-    const key = javaHashCode(`${slot} ${address} ${clientId.slice(0, ID_LENGTH_MAX)}`);
+    // A coordinator repeats a marker with another client id (`MARKER_WAITS`).
+    const sender = kind === Call.WriteTxnMarkers ? '' : clientId.slice(0, ID_LENGTH_MAX);
+    const key = javaHashCode(`${slot} ${address} ${sender}`);
     const newestMs = this.#newestMs.get(key) ?? -Infinity;
     if (arrivalMs <= newestMs) return newestMs - arrivalMs < LEAD_MS;
     if (this.#newestMs.size === KEYS_MAX) this.#newestMs.clear();
