@@ -5,7 +5,7 @@ import type { CallKind, EncodedCall } from '../calls/call_kind.ts';
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../metadata/topic_image.ts';
 import { codecOf } from '../protocol/codec.ts';
 import { LONG_NAMES_MAX } from '../protocol/long_names.ts';
-import { coordinatorPartition } from '../protocol/coordinator_partition.ts';
+import { coordinatorPartition, javaHashCode } from '../protocol/coordinator_partition.ts';
 import type { Decoded, Encodable, Fields, Message } from '../protocol/schema_language.ts';
 import { replicaState, RowPlacement } from '../shared-memory/partition_table.ts';
 import { clientOf } from './client_identity.ts';
@@ -51,8 +51,10 @@ export function coordinatorHandler<Q extends Fields, R extends Fields>(
     handle(request: Request, host: ApiHost): void {
       const { apiVersion, bodyStart, bodyEnd } = request;
       const body = host.body(request);
-      let key = '';
-      for (let at = 0; at <= keyPosition; at++) key = apiVersion >= flexibleFrom ? body.compactString() : body.string();
+      const nextString = (): string => (apiVersion >= flexibleFrom ? body.compactString() : body.string());
+      const subject = nextString();
+      let key = subject;
+      for (let at = 0; at < keyPosition; at++) key = nextString();
       if (body.failed) return host.closeConnection(request, `a malformed ${name} request`);
       let restriction: Restriction<Q, R> | null = null;
       if (host.authorizer.isEnabled || bodyEnd - bodyStart > UNDECODED_BYTES_MAX) {
@@ -67,13 +69,13 @@ export function coordinatorHandler<Q extends Fields, R extends Fields>(
       }
       // A group stores the whole client id of each member.
       const client = clientOf(request, host, Infinity);
-      const { thread, header } = coordinatorOf(key, kind, apiVersion, client, host);
+      const { thread, header } = coordinatorOf(key, kind, apiVersion, client, host, subject);
       const write = (writer: ByteWriter): void => {
         if (part === null) writeRange(writer, host.arenaBytes, bodyStart, bodyEnd);
         else codecOf(message).encode(writer, apiVersion, part.rest);
       };
       const answered = awaited(request, host, (answer) => {
-        if (answer === null) return host.closeConnection(request, `a ${name} request that its coordinator refused`);
+        if (answer === null) return host.closeConnection(request, `${name}, ${NOT_EXECUTED}`);
         if (part !== null) {
           const decoded = codecOf(kind.response).decode(answer, apiVersion);
           if (decoded === null) return host.closeConnection(request, `a ${name} request whose names are too long`);
@@ -88,6 +90,7 @@ export function coordinatorHandler<Q extends Fields, R extends Fields>(
   };
 }
 
+const NOT_EXECUTED = 'which was malformed, lacked memory, or was overtaken by a later request of its client';
 /** A request of this size has no space for too many names that V8 hashes badly. */
 const UNDECODED_BYTES_MAX = LONG_NAMES_MAX * 16_384;
 
@@ -180,13 +183,18 @@ export function awaitsCoordinator(topic: string, { image, columns, table, node }
   return image.topicByName(topic)?.slots.some(isAwaited) === true;
 }
 
-/** Returns the shard that coordinates the key, and the header of a call to it. The route of `kind` names the topic. */
+/**
+ * Returns the shard that coordinates the key, and the header of a call to it. The route of `kind` names the topic.
+ *
+ * @param subject differs from the key if a transaction commits the offsets of a group
+ */
 function coordinatorOf(
   key: string,
   kind: CallKind,
   apiVersion: number,
   client: ClientIdentity,
   host: ApiHost,
+  subject = key,
 ): { readonly thread: number; readonly header: CallHeader } {
   const topic = host.image.topicByName(kind.route === 'transaction coordinator' ? TRANSACTIONS_TOPIC : OFFSETS_TOPIC);
   const slot = topic === undefined ? -1 : topic.slotOf(coordinatorPartition(key, topic.partitionCount));
@@ -197,7 +205,8 @@ function coordinatorOf(
     return { thread: host.thread, header: clientCall(kind, client, { apiVersion }) };
   }
   const { owner, rowEpoch } = placement;
-  return { thread: owner, header: clientCall(kind, client, { apiVersion, slot, rowEpoch }) };
+  const header = clientCall(kind, client, { apiVersion, slot, rowEpoch, subject: javaHashCode(subject) });
+  return { thread: owner, header };
 }
 
 /** Shared by all calls, because it is only used within one function call. */

@@ -11,6 +11,8 @@ export interface CallHeader<Kind extends CallKind = CallKind> {
   /** Slot of the partition, and the row epoch of its replica that the caller saw. Both are -1 without a partition. */
   readonly slot: number;
   readonly rowEpoch: number;
+  /** Hash of the transactional id that the call is about, or else of its group. 0 without either. */
+  readonly subject: number;
   /** Matters only if the route can lead to another node. */
   readonly forwarding: Forwarding;
   /** The client whose request the call serves. Null if the node itself calls. */
@@ -67,9 +69,9 @@ export function nodeCall<Kind extends CallKind>(kind: Kind, details?: Details): 
 export function clientCall<Kind extends CallKind>(
   kind: Kind,
   client: ClientIdentity | null,
-  { apiVersion = 0, slot = -1, rowEpoch = -1, forwarding = 'never' }: Details = {},
+  { apiVersion = 0, slot = -1, rowEpoch = -1, subject = 0, forwarding = 'never' }: Details = {},
 ): CallHeader<Kind> {
-  return { kind, apiVersion, slot, rowEpoch, forwarding, client };
+  return { kind, apiVersion, slot, rowEpoch, subject, forwarding, client };
 }
 
 /** Writes a header. Only the header of a call for a client contains strings. */
@@ -79,6 +81,7 @@ export function writeHeader(writer: ByteWriter, header: CallHeader): void {
   writer.int16(header.apiVersion);
   writer.int32(header.slot);
   writer.int32(header.rowEpoch);
+  writer.int32(header.subject);
   writer.int8(FORWARDINGS.indexOf(header.forwarding));
   writer.boolean(client !== null);
   if (client === null) return;
@@ -106,9 +109,10 @@ export function readCall(body: ByteReader, answer: ReceivedCall['answer'], fail:
   const apiVersion = body.int16();
   const slot = body.int32();
   const rowEpoch = body.int32();
+  const subject = body.int32();
   const forwarding = FORWARDINGS[body.int8()]!;
   const client = body.boolean() ? readClient(body) : null;
-  return { kind, apiVersion, slot, rowEpoch, forwarding, client, body, answer, fail };
+  return { kind, apiVersion, slot, rowEpoch, subject, forwarding, client, body, answer, fail };
 }
 
 function readClient(reader: ByteReader): ClientIdentity {

@@ -95,9 +95,10 @@ export class ThreadCalls {
       else answered(writtenFor(this.#answerReader, this.#answerWriter, writeAnswer));
     };
     this.#unansweredHere++;
-    const { kind, apiVersion, slot, rowEpoch, forwarding, client } = header;
+    const { kind, apiVersion, slot, rowEpoch, subject, forwarding, client } = header;
     const body = writtenFor(this.#callReader, this.#callWriter, write);
-    this.#options.execute({ kind, apiVersion, slot, rowEpoch, forwarding, client, body, answer, fail: () => answer() });
+    const fail = (): void => answer();
+    this.#options.execute({ kind, apiVersion, slot, rowEpoch, subject, forwarding, client, body, answer, fail });
   }
 
   /** Handles a piece of a message from another thread. It is at `[start, start + length)` of the ring. */

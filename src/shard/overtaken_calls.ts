@@ -5,21 +5,21 @@ import { javaHashCode } from '../protocol/coordinator_partition.ts';
 import { CHANGES } from './late_requests.ts';
 
 /**
- * Finds the changes that a much later change of the same client and partition has overtaken. Each shard has its own ring to
+ * Finds the changes that a much later change of the same client and subject has overtaken. Each shard has its own ring to
  * this one, so calls that have waited come in any order. Their client has usually given up and gone on, and a late deletion
  * would remove what it has written since. A client that still waits sends its request again.
  */
 export class OvertakenCalls {
-  /** When the newest executed change has reached the node, by a hash of its partition and its client. */
+  /** When the newest executed change has reached the node, by a hash of its partition, its subject and its client. */
   readonly #newestMs = new Map<number, number>();
 
   /** Returns whether the call may be executed. */
-  admit({ kind, slot, client }: CallHeader): boolean {
+  admit({ kind, slot, subject, client }: CallHeader): boolean {
     if (client?.arrivalMs === undefined || !IS_CHANGE[kind.id]) return true;
     const { address, clientId, arrivalMs } = client;
     // A coordinator repeats a marker with another client id (`MARKER_WAITS`).
     const sender = kind === Call.WriteTxnMarkers ? '' : clientId.slice(0, ID_LENGTH_MAX);
-    const key = javaHashCode(`${slot} ${address} ${sender}`);
+    const key = javaHashCode(`${slot} ${subject} ${address} ${sender}`);
     const newestMs = this.#newestMs.get(key) ?? -Infinity;
     if (arrivalMs <= newestMs) return newestMs - arrivalMs < LEAD_MS;
     if (this.#newestMs.size === KEYS_MAX) this.#newestMs.clear();

@@ -80,7 +80,7 @@ test('the header arrives as it was sent, for a client with any id and for the no
   const headers = [
     target,
     nodeCall(Call.AllocateProducerIds, { forwarding: 'once' }),
-    clientCall(Call.DeleteTopics, client, { apiVersion: 6, forwarding: 'repeatedly' }),
+    clientCall(Call.DeleteTopics, client, { apiVersion: 6, subject: -7, forwarding: 'repeatedly' }),
   ];
   for (const header of headers) {
     const threads = new Threads();
@@ -91,8 +91,8 @@ test('the header arrives as it was sent, for a client with any id and for the no
       () => {},
     );
     threads.settle();
-    const { kind, apiVersion, slot, rowEpoch, forwarding, client: named, body } = threads.received[1]![0]!;
-    assert.deepEqual({ kind, apiVersion, slot, rowEpoch, forwarding, client: named }, header);
+    const { kind, apiVersion, slot, rowEpoch, subject, forwarding, client: named, body } = threads.received[1]![0]!;
+    assert.deepEqual({ kind, apiVersion, slot, rowEpoch, subject, forwarding, client: named }, header);
     assert.deepEqual([body.int32(), body.remaining], [42, 0]);
   }
 });

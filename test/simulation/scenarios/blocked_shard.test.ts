@@ -194,3 +194,19 @@ test('a change that waited for a blocked shard does not undo a later one that ca
   scenario.world.runFor(4000);
   for (const group of groups) assert.deepEqual(scenario.must(wire.fetchingOffsets(group, true)).offsets, { 0: 7 });
 });
+
+test('a block refuses no change of producers that share only their address and client id', () => {
+  using scenario = new TransactionScenario({ settings: { shards: 3 } });
+  const producers = Array.from({ length: 24 }, (_, at) => scenario.init(`teller-${at}`, 1));
+  const connections = connect(scenario, producers.length);
+  const effect = { kind: 'stall', milliseconds: 4000 } as const;
+  scenario.node(COORDINATOR).disk.faults.arm({ operations: ['write'], path: wire.TRANSACTIONS, effect });
+  scenario.send(wire.initializing('other', 60_000));
+  let responses = 0;
+  for (const [at, producer] of producers.entries()) {
+    const { call, body } = wire.addingOffsets(producer, 'readers');
+    scenario.world.schedule(200 + 150 * at, () => connections[at]!.send(call, body, () => void responses++, ignore));
+  }
+  scenario.world.runFor(5000);
+  assert.equal(responses, producers.length);
+});
