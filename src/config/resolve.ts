@@ -7,7 +7,7 @@ import { addImageDirectory, addImageListeners, asLinesOfFile, checkDefaultFile, 
 import { jaasFileOf } from './jaas.ts';
 import { findNodeKey, NODE_KEYS } from './keys.ts';
 import { STORED_KEYS } from './keys/replication.ts';
-import { findBrokerKey, isLoginKey, readListenerKey } from './listener_keys.ts';
+import { findBrokerKey, isLoginKey, readListenerKey, type ListenerKey } from './listener_keys.ts';
 import { checkLockOut } from './lock_out.ts';
 import { configSuggestion, limitedNameSearch, type NameSearch } from './nearest.ts';
 import type { NodeConfig } from './node_config.ts';
@@ -15,6 +15,7 @@ import { shownUrl } from './oauth_endpoint.ts';
 import { DEFAULT_ORIGIN, type ConfigEntry } from './origin.ts';
 import { Findings, shownText } from './problems.ts';
 import { BrokenProperties, readProperties } from './properties.ts';
+import { MECHANISM_CLASSES } from './sasl_classes.ts';
 import { KNOWN_MECHANISMS } from './sasl_config.ts';
 import { substituteSecrets, type SecretProvider, type SecretSource } from './secrets.ts';
 import { readSecretProviders } from './secret_providers.ts';
@@ -79,7 +80,7 @@ export function resolveConfig(sources: ConfigSources): ResolvedConfig {
       const setting = readSetting(key, entry, findings);
       if (setting !== null) settings.set(key.name, setting);
       if (key.effect === null) withoutEffect.add(entry.name);
-    } else if (ofListener !== null) {
+    } else if (ofListener !== null && !isMistakeOfNoListener(ofListener, entry, written)) {
       const setting = readSetting({ ...ofListener.base, name: entry.name }, entry, findings);
       if (setting !== null) listenerSettings.set(ofListener.normalisedName, setting);
       if (!ofListener.hasEffect) withoutEffect.add(entry.name);
@@ -218,6 +219,25 @@ function isHarmlessMistake(key: ConfigKey, { text }: ConfigEntry, written: Reado
   return isUnread && parseConfigValue(key, text) instanceof InvalidValue;
 }
 
+/**
+ * Whether the entry has an invalid value behind a prefix with dots that names no listener. A variable gets such a prefix from
+ * each single underscore, and Kafka starts with it too.
+ */
+function isMistakeOfNoListener(
+  { listener, base }: ListenerKey,
+  { text }: ConfigEntry,
+  written: ReadonlyMap<string, ConfigEntry>,
+): boolean {
+  const names = ['listener.security.protocol.map', 'controller.listener.names'].flatMap(
+    (key) =>
+      written
+        .get(key)
+        ?.text.toLowerCase()
+        .split(/[\s,:]+/) ?? [],
+  );
+  return listener.includes('.') && !names.includes(listener) && parseConfigValue(base, text) instanceof InvalidValue;
+}
+
 function defaultValue(key: ConfigKey): StoredConfig['value'] {
   if (key.default === null) return null;
   const value = parseConfigValue(key, key.default);
@@ -291,8 +311,12 @@ function warnOfUnknownPrefixes(
     const isListener = (wanted: string): boolean => names.some((name) => name.toLowerCase() === wanted);
     if (isListener(listener) || (node === null && variable === null && !listener.includes('.'))) continue;
     const dot = listener.lastIndexOf('.');
-    if (dot > 0 && isLoginKey(base.name) && isListener(listener.slice(0, dot))) {
-      const why = `${listener.slice(dot + 1)} is not ${KNOWN_MECHANISMS}`;
+    const mechanism = listener.slice(dot + 1);
+    const isMisplaced = MECHANISM_CLASSES.has(mechanism.toUpperCase());
+    if (dot > 0 && (isMisplaced || isLoginKey(base.name)) && isListener(listener.slice(0, dot))) {
+      const why = isMisplaced
+        ? 'only configs for SASL take the prefix of a mechanism'
+        : `${mechanism} is not ${KNOWN_MECHANISMS}`;
       findings.warnings.push(`${setting.key.name} (${setting.origin.place}) has no effect, because ${why}`);
       continue;
     }

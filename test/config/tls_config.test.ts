@@ -222,3 +222,17 @@ test('the configs of a listener apply if its name has dots, also those that are 
     assert.deepEqual(tls!.trust, { path: '/etc/keys/new.jks', type: 'JKS', password: null });
   }
 });
+
+test('an invalid value behind a prefix with dots stops the start only if a listener has that name', () => {
+  const environment = { KAFKA_LISTENER_NAME_SASL_SSL_PLAIN_CONNECTIONS_MAX_REAUTH_MS: '' };
+  const { errors, warnings } = resolveFile('', { environment });
+  assert.deepEqual(errors, []);
+  assert.match(warnings.join(), /is ignored; set KAFKA_LISTENER_NAME_SASL__SSL_PLAIN_/);
+  const file = `${FILE.replace(/\bB:/g, 'b.x.y:')}listener.name.b.x.y.ssl.client.auth=yes`;
+  assert.match(resolveFile(file).errors.join(), /ssl\.client\.auth = yes/);
+});
+
+test('a config for TLS with the prefix of a mechanism is not blamed on its listener', () => {
+  const { warnings } = resolveFile(`${FILE}listener.name.b.plain.ssl.client.auth=required`);
+  assert.match(warnings.join(), /no effect, because only configs for SASL take the prefix of a mechanism/);
+});
