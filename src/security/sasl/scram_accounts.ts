@@ -49,7 +49,7 @@ export class ScramAccounts {
     const credential = users === null ? this.#node(name) : users.scram.of(this.#mechanism.type, name);
     if (credential === undefined) {
       if (users === null) return NOT_LOADED;
-      return users.scram.first(this.#mechanism.type) ? 'the user does not exist, or not for this mechanism' : NO_USERS;
+      return users.scram.size > 0 ? 'the user does not exist, or not for this mechanism' : NO_USERS;
     }
     if (credential.iterations < this.#mechanism.iterationsMin) return "the user's credential has too few iterations";
     return { credential, identity: { principal: `User:${name}`, isByToken: false, expiresWallMs: Infinity } };

@@ -56,6 +56,8 @@ test('both sides agree, with both digests and with names that need escapes', () 
 test('the log says how to create the first user if there is none', () => {
   const { server, client } = setUp();
   assert.match(converse(client('bob', 'secret'), server()), /^the user does not exist/);
+  const withOtherUsers = serverExchanges(mechanism(SHA_256, {}), setUp(undefined, 'SCRAM-SHA-512').bench.tools);
+  assert.match(converse(client('alice', 'secret'), withOtherUsers()), /^the user does not exist, or not for this/);
   const empty = new LoginBench();
   const withoutUsers = serverExchanges(mechanism(SHA_256, {}), empty.tools);
   assert.match(converse(client('alice', 'secret'), withoutUsers()), /no user for this mechanism.*--add-scram/);
