@@ -69,6 +69,8 @@ export class ServerLogin {
   /** The size of the login's latest request. A token that waits keeps its whole frame in memory. */
   #frameBytes = 0;
   #reauthenticatedAtMs = -Infinity;
+  /** True once a failure is audited. A challenge can announce the failure that the next step brings. */
+  #isAudited = false;
 
   /** @param loggedIn the login that the client has completed on another thread */
   constructor(listener: SaslListener, socket: ClientSocket, events: LoginEvents, loggedIn: LoggedIn | null = null) {
@@ -250,7 +252,8 @@ export class ServerLogin {
 
   #reportFailure(user: string | null, mechanism: string, why: string, respond: () => void): void {
     const { name, config, audit, clock } = this.#listener;
-    audit.loginFailed(user, this.#address, name, mechanism, why);
+    if (!this.#isAudited) audit.loginFailed(user, this.#address, name, mechanism, why);
+    this.#isAudited = true;
     if (config.failureDelayMs === 0) respond();
     else clock.schedule(config.failureDelayMs, respond);
   }

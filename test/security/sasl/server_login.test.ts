@@ -108,6 +108,16 @@ test('a challenge that carries a refusal is audited and delayed too', () => {
   assert.equal(client.responses.length, 2);
 });
 
+test('a refusal is audited once, although the reply to its challenge fails too', () => {
+  const client = new Client().handshake('SCRIPTED').send('');
+  const failure = { kind: 'failure', user: null, why: 'forged', message: '' } as const;
+  client.endStep({ kind: 'challenge', token: bytesOf('no'), failure });
+  client.bench.pass(100);
+  client.send('').endStep({ ...failure, why: 'a line that is not left out as a repetition' });
+  client.assertFailure(ErrorCode.SASL_AUTHENTICATION_FAILED);
+  assert.equal(client.bench.audited.length, 1);
+});
+
 test('a client cannot go on for ever without logging in', () => {
   const client = new Client();
   const refusals = Array.from({ length: 17 }, () => client.refusal(ApiKey.ApiVersions));
