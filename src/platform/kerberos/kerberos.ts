@@ -204,9 +204,24 @@ async function acquireTickets(client: KerberosClient, credential: Out<Handle>): 
     }
   }
   // The tickets stay in memory, where the next login of this thread finds them.
-  const ccache = `MEMORY:millrace ${threadId} ${principal} ${keytab}`;
+  const ccache = `MEMORY:millrace ${threadId} ${countClockJumps()} ${principal} ${keytab}`;
   const keys = keytab ?? process.env['KRB5_KTNAME'] ?? '/etc/krb5.keytab';
   await acquire(principal, GSS_C_INITIATE, { client_keytab: keys, ccache }, credential);
+}
+
+const CLOCK_JUMP_MS_MIN = 60_000;
+let clockOriginMs = Date.now() - performance.now();
+let clockJumps = 0;
+
+/**
+ * Returns how often the wall clock has jumped. With its tickets, the library stores by how much the clock differs from that of
+ * the KDC. After a wrong clock is corrected, it would use the wrong time for as long as it keeps them.
+ */
+function countClockJumps(): number {
+  const originMs = Date.now() - performance.now();
+  if (Math.abs(originMs - clockOriginMs) < CLOCK_JUMP_MS_MIN) return clockJumps;
+  clockOriginMs = originMs;
+  return ++clockJumps;
 }
 
 async function acquire(principal: string | null, usage: number, store: Store, credential: Out<Handle>): Promise<void> {

@@ -20,7 +20,7 @@ export function gssapiServer(config: MechanismConfig, { kerberos, kernels }: Sas
 export function gssapiClient(config: MechanismConfig, { kerberos }: SaslTools): (host: string) => ClientExchange {
   const { client, serviceName, problems } = readKerberosClient(config);
   assert(problems.length === 0, 'a login with faulty configs is not tried');
-  return (host) => new GssapiClientExchange(kerberos.initiate(client, serviceName, host));
+  return (host) => new GssapiClientExchange(kerberos.initiate(client, serviceName, host), `${serviceName}/${host}`);
 }
 
 /** Returns what this machine lacks for GSSAPI, such as the library or the keys. Null if nothing. */

@@ -5,10 +5,13 @@ import { allowsNoLayer, NO_SECURITY_LAYER } from './security_layer.ts';
 /** The client's side of GSSAPI (RFC 4752). `gssapi_server.ts` shows the messages. */
 export class GssapiClientExchange implements ClientExchange {
   readonly #context: SecurityContext;
+  readonly #service: string;
   #awaits: 'proof' | 'offer' | 'verdict' = 'proof';
 
-  constructor(context: SecurityContext) {
+  /** @param service its name and host, for messages */
+  constructor(context: SecurityContext, service: string) {
     this.#context = context;
+    this.#service = service;
   }
 
   step(reply: Uint8Array | null, done: (outcome: ClientStep) => void): void {
@@ -16,7 +19,9 @@ export class GssapiClientExchange implements ClientExchange {
     if (this.#awaits === 'verdict') return done({ kind: 'success' });
     if (this.#awaits === 'offer') return done(this.#choose(token));
     this.#context.step(token, (outcome) => {
-      if (outcome instanceof KerberosFailure) return done(stepOf(outcome));
+      if (outcome instanceof KerberosFailure) {
+        return done({ kind: 'failure', why: `${outcome.why} (for the service ${this.#service})` });
+      }
       if (outcome.isEstablished) this.#awaits = 'offer';
       done(stepOf(outcome.token));
     });

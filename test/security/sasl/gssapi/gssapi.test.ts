@@ -13,7 +13,7 @@ describe('GSSAPI', { skip: skipKdc }, () => {
   let kdc: Kdc;
 
   before(async () => {
-    kdc = await Kdc.start('kafka/localhost', 'other/localhost', 'alice', 'bob/admin', 'carol', 'dave');
+    kdc = await Kdc.start('kafka/localhost', 'other/localhost', 'alice', 'bob/admin', 'carol', 'dave', 'erin');
     Object.assign(process.env, kdc.environment);
   });
   after(async () => {
@@ -54,7 +54,7 @@ describe('GSSAPI', { skip: skipKdc }, () => {
     assert.match(await logIn(client(kdc.options('alice'), 'other'), server()), /^server: /);
     assert.match(
       await logIn(client(kdc.options('alice'), 'none'), server()),
-      /^client: .*not found in Kerberos database/,
+      /^client: .*not found in Kerberos database.* none\/localhost/,
     );
     kdc.administer('cpw -randkey dave');
     assert.match(await logIn(client(kdc.options('dave')), server()), /^client: /);
@@ -63,6 +63,16 @@ describe('GSSAPI', { skip: skipKdc }, () => {
       assert.equal((await serverStep(exchange, garbage)).kind, 'failure');
       exchange.close!();
     }
+  });
+
+  test('a client with a keytab keeps its tickets until the clock jumps', async (t) => {
+    const logInAsErin = (): Promise<string> => logIn(client(kdc.options('erin')), server());
+    assert.equal(await logInAsErin(), 'User:erin');
+    kdc.administer('modprinc -allow_tix erin');
+    assert.equal(await logInAsErin(), 'User:erin');
+    const { now } = Date;
+    t.mock.method(Date, 'now', () => now() - 3_600_000);
+    assert.match(await logInAsErin(), /^client: .*revoked/);
   });
 
   test('a ticket that is replayed is refused', async () => {
