@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createOAuth } from '../../src/platform/oauth/oauth.ts';
 import { OAuthFailure, type OAuth } from '../../src/port/oauth.ts';
+import { Issuer } from '../security/sasl/oauth/issuer.ts';
 
 function fetchFile(oauth: OAuth): Promise<unknown> {
   return new Promise((resolve) => oauth.fetch({ url: import.meta.url, tls: null, timeoutMs: 60_000 }, resolve));
@@ -21,4 +22,18 @@ test('closing fails the current fetches and all later ones', async () => {
   oauth.close();
   assert.ok((await current) instanceof OAuthFailure);
   assert.ok((await fetchFile(oauth)) instanceof OAuthFailure);
+});
+
+test('a request names its software, as some firewalls demand', async () => {
+  await using issuer = await Issuer.start();
+  issuer.respond = (response) => response.end(response.req.headers['user-agent']);
+  const request = { url: issuer.url, tls: null, timeoutMs: 60_000 };
+  const fetched = await new Promise((resolve) => createOAuth().fetch(request, resolve));
+  assert.deepEqual(fetched, { status: 200, text: 'millrace' });
+});
+
+test('a document without keys points to the right URL', () => {
+  const outcome = createOAuth().readKeys('{"jwks_uri":"https://issuer.example/keys"}');
+  assert.ok(outcome instanceof OAuthFailure);
+  assert.match(outcome.why, /jwks_uri/);
 });

@@ -46,6 +46,7 @@ async function send(
   const headers = {
     host: url.host,
     accept: 'application/json',
+    'user-agent': 'millrace',
     'cache-control': 'no-cache',
     ...(form === undefined ? {} : { 'content-type': 'application/x-www-form-urlencoded' }),
     ...(authorization === undefined ? {} : { authorization }),

@@ -53,7 +53,9 @@ function check(request: DocumentRequest): string | null {
 
 function readKeys(text: string): KeySet | OAuthFailure {
   const keys = parseKeys(text);
-  if (!Array.isArray(keys)) return new OAuthFailure('the document is no JSON Web Key Set');
+  if (!Array.isArray(keys)) {
+    return new OAuthFailure('the document is no JSON Web Key Set; use the URL that the issuer publishes as jwks_uri');
+  }
   try {
     const keyFor = jose().createLocalJWKSet({ keys: keys.map(forVerifying) });
     return { verify: (token, done) => settle(verify(token, keyFor), (): Verdict => 'invalid', done) };
