@@ -71,6 +71,7 @@ export async function consume(
   await (options.group === undefined ? readAlone(reading, options) : readInGroup(reading, options.group, options));
   // The next command of a script may delete what this one was to save.
   if (hasEnd && interruption.aborted) throw new AdminError('invalid', 'interrupted before the end');
+  if (hasEnd && printer.isCutOff) throw new AdminError('invalid', 'standard output was closed before the end');
   return 0;
 }
 

@@ -9,6 +9,8 @@ import type { WriteRecord } from './record_formats.ts';
 export class RecordPrinter {
   /** Aborts after Ctrl-C, after the last record that is wanted, or when the output is closed. */
   readonly ended: AbortSignal;
+  /** Whether standard output has stopped taking records. */
+  isCutOff = false;
   readonly #end = new AbortController();
   readonly #stream: Writable;
   readonly #format: WriteRecord;
@@ -46,6 +48,7 @@ export class RecordPrinter {
         // The records in front of a damaged batch are written too.
         const isWritten = await this.#write();
         if (isWritten) written(records.range);
+        else this.isCutOff = true;
         if (!isWritten || this.#wanted === 0) this.#end.abort();
       }
     }

@@ -205,6 +205,11 @@ describe('consume', { timeout: hangLimitMs }, () => {
     await run('consume saved', { beforeWrite }).text();
   });
 
+  test('fails if its reader leaves before the end that it was given', async () => {
+    const beforeWrite = (): Error => Object.assign(new Error('closed'), { code: 'EPIPE' });
+    match(await run('consume saved -e', { beforeWrite }).failure(), /closed before the end/);
+  });
+
   test('escapes records on a terminal', async () => {
     await produce('controls --whole -k \x07 -H a=\r', Buffer.from('\x1b[2J\n\xff', 'latin1'));
     equal(
