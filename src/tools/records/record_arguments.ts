@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { MOMENT_FORMS, parseMoment } from '../../admin/moments.ts';
 import type { Position } from '../../admin/records/read_ranges.ts';
 import { CODEC_NAMES } from '../../admin/records/record_bytes.ts';
+import { hasLostCharacters } from '../../config/value.ts';
 import {
   duration,
   keyValues,
@@ -125,10 +126,11 @@ function separator(text: string): Buffer {
 
 /** Node replaces the other bytes of an argument, so different keys would become one, of which compaction keeps one record. */
 function inUtf8(text: string, advice: string): string {
-  return text.includes('\ufffd') ? mustBe(`in UTF-8. For other bytes, ${advice}`) : text;
+  return hasLostCharacters(text) ? mustBe(`in UTF-8. For other bytes, ${advice}`) : text;
 }
 
 function groupId(text: string): string {
+  if (hasLostCharacters(text)) mustBe('in UTF-8, or different groups would share their offsets');
   return text !== '' && Buffer.byteLength(text) <= 32_767 ? text : mustBe('from 1 to 32,767 bytes long');
 }
 

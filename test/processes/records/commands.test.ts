@@ -246,6 +246,10 @@ describe('consume in a group', { timeout: hangLimitMs }, () => {
     equal(written + (await consume('work -g exact -e')), lines);
   });
 
+  test('refuses a name whose bytes were not UTF-8, because different groups would become one', async () => {
+    match(await run('consume work -e -g M\ufffdller').failure(), /must be in UTF-8/);
+  });
+
   test('commits nothing to a topic that has replaced the one that was read', async () => {
     await client.createTopic('replaced');
     await produce('replaced', 'old');
