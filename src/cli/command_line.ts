@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { hasLostCharacters } from '../config/value.ts';
 import { toolUrl } from '../platform/program_files.ts';
 import type { CommandContext, Entry } from '../tools/common/entry.ts';
 import type { Output } from '../tools/common/output.ts';
@@ -49,6 +50,7 @@ export async function readCommandLine(
   load: (folder: string) => Promise<Entry> = loadEntry,
   interruption: () => AbortSignal = interruptionBySignals,
 ): Promise<Request> {
+  warnOfLostCharacters(args, output);
   const plain = readPlainStart(args);
   if (plain !== null) return { kind: 'start', options: plain };
 
@@ -98,6 +100,15 @@ export async function readCommandLine(
     return { kind: 'end', exitCode: error.exitCode };
   }
   return request;
+}
+
+/** The warning does not show the argument, which may be a password. */
+function warnOfLostCharacters(args: readonly string[], output: Output): void {
+  const at = args.findIndex(hasLostCharacters);
+  if (at < 0) return;
+  output.complain(
+    `warning: argument ${at + 1} is not in UTF-8, so it has lost a character and may name something else\n`,
+  );
 }
 
 function beginsWithUnknownWord([word = '-', ...rest]: readonly string[]): boolean {

@@ -196,3 +196,11 @@ test('a value that covers all named topics or partitions cannot be given once fo
     }
   }
 });
+
+test('an argument that was not UTF-8 gets a warning that does not repeat it', async () => {
+  for (const option of ['--data-dir', '-d']) {
+    const { request, complained } = await run([option, 'M\ufffdller']);
+    equal(request.kind, 'start');
+    match(complained, /^warning: argument 2 is not in UTF-8[ -~]+\n$/);
+  }
+});
