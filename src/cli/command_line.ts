@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { hasLostCharacters } from '../config/value.ts';
 import { toolUrl } from '../platform/program_files.ts';
 import type { CommandContext, Entry } from '../tools/common/entry.ts';
+import { onFirstSignal } from '../tools/common/interruption.ts';
 import type { Output } from '../tools/common/output.ts';
 import type { StartOptions, Surroundings } from '../tools/common/start_options.ts';
 import { readPlainStart } from '../tools/start/plain_start.ts';
@@ -126,7 +127,7 @@ function loadEntry(folder: string): Promise<Entry> {
 
 function interruptionBySignals(): AbortSignal {
   const controller = new AbortController();
-  for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => controller.abort());
+  onFirstSignal(['SIGINT', 'SIGTERM'], () => controller.abort());
   return controller.signal;
 }
 

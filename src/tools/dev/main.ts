@@ -2,6 +2,7 @@ import { isatty } from 'node:tty';
 import { onShellKilled } from '../../platform/parent_shell.ts';
 import { programVersion } from '../../platform/program_files.ts';
 import type { Commands } from '../common/entry.ts';
+import { onFirstSignal } from '../common/interruption.ts';
 import type { Output } from '../common/output.ts';
 import { createLocalMachine } from '../local-cluster/local_machine.ts';
 import { addDevOptions, devRequestOf, type DevRequest, type ParsedDevOptions } from './dev_arguments.ts';
@@ -27,7 +28,7 @@ function devHere(request: DevRequest, output: Output): Promise<number> {
     input: process.stdin,
     terminal: canDraw ? { hasColours: !process.env['NO_COLOR'] } : null,
     onStop: (stop) => {
-      for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, stop);
+      onFirstSignal(['SIGINT', 'SIGTERM', 'SIGHUP'], stop);
       onShellKilled(stop);
     },
   });

@@ -263,6 +263,19 @@ describe('consume in a group', { timeout: hangLimitMs }, () => {
     equal(await consume('replaced -g late -e'), 'new\n');
   });
 
+  test('takes a signal that arrives twice for one', { skip: process.platform === 'win32' }, async () => {
+    const repeat =
+      'process.on("newListener", function add(name) { if (name !== "SIGTERM") return; process.off("newListener", add); process.once(name, () => setImmediate(() => process.kill(process.pid))); })';
+    const line = ['src/main.ts', 'consume', 'work', '--from', 'end', '-g', 'twice', '-b', server()];
+    await using member = new ChildProgram({
+      program: process.execPath,
+      arguments: ['--import', `data:text/javascript,${repeat}`, ...line],
+    });
+    await member.line(/Assigned 1 /);
+    member.signal('SIGTERM');
+    equal((await member.exited).code, 0);
+  });
+
   test('reads all of a partition that is added after --from end', async () => {
     for (const topic of ['grown', 'beside']) await client.createTopic(topic);
     const member = run('consume grown -g growing --from end');
