@@ -109,7 +109,8 @@ class Feed {
   async sendAll(streams: Streams): Promise<void> {
     const { files, whole, delimiter } = this.#options;
     using progress = new Progress(this.#output, 'records produced');
-    for (const path of files.length === 0 ? ['-'] : files) {
+    const paths = files.length === 0 ? ['-'] : files;
+    for (const [at, path] of paths.entries()) {
       const input: ReturnType<Streams['input']> = path === '-' ? streams.input() : openFile(path);
       const name = path === '-' ? 'standard input' : path;
       if (input.isTTY) this.#output.complain('Type records, and end with Ctrl-D.\n');
@@ -118,7 +119,7 @@ class Feed {
         await (input.isTTY ? this.#send(untilCutLine(input), null) : this.#send(input, progress));
       } catch (error) {
         this.#producer.failed.throwIfAborted();
-        if (this.#stop.aborted && input.isTTY && !whole) return;
+        if (this.#stop.aborted && input.isTTY && !whole && at === paths.length - 1) return;
         if (this.#stop.aborted) throw new AdminError('invalid', `interrupted before the end of ${name}`);
         const place = whole ? name : `${name}, ${delimiter ? 'record' : 'line'} ${this.#lineNumber}`;
         if (error instanceof AdminError) {

@@ -55,6 +55,13 @@ describe('produce', { timeout: hangLimitMs }, () => {
     }
   });
 
+  test('fails if Ctrl-C in a terminal leaves a file unsent', async () => {
+    const typing = run('produce typed - package.json', { input: Object.assign(new PassThrough(), { isTTY: true }) });
+    await typing.printed(/Type records/);
+    typing.interruption.abort();
+    match(await typing.failure(), /interrupted/);
+  });
+
   test('stops at a line that the terminal has cut', async () => {
     const whole = `${'x'.repeat(4094)}\n`;
     const input = Object.assign(new PassThrough().end(`${whole}x${whole}`), { isTTY: true });
