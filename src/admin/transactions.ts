@@ -15,7 +15,7 @@ import { listTransactionsRequest, listTransactionsResponse } from '../protocol/s
 import { accepted, AdminError } from './admin_error.ts';
 import { distinctNodes, gatherFromBrokers } from './brokers.ts';
 import type { ClusterClient } from './cluster_client.ts';
-import { atCoordinator, missingCoordinators } from './coordinators.ts';
+import { atCoordinator, changeAtCoordinator, missingCoordinators } from './coordinators.ts';
 import { listFeatures } from './features.ts';
 import { batchesOf, wholePage } from './lists.ts';
 import { known } from './partitions.ts';
@@ -78,7 +78,7 @@ export async function abortTransaction(cluster: ClusterClient, open: Transaction
   const { id } = open;
   const version = (await listFeatures(cluster)).find(({ name }) => name === 'transaction.version')?.level ?? 0;
   const unfinished = new AdminError('unavailable', `the abort of ${id} has not finished yet`);
-  await atCoordinator(cluster, 'transaction', id, async (nodeId) => {
+  await changeAtCoordinator(cluster, 'transaction', id, async (nodeId) => {
     const [now] = await statesOf(cluster, nodeId, [id]);
     // Only the start tells a transaction from the next one of its producer.
     if (now?.transactionStartTimeMs !== open.startedMs || !/Ongoing|Abort|Fence/.test(now.transactionState)) {
@@ -88,7 +88,7 @@ export async function abortTransaction(cluster: ClusterClient, open: Transaction
     if (now.transactionState !== 'Ongoing' || !(await requestAbort(cluster, nodeId, open, version))) throw unfinished;
   });
   // A producer can recover from the abort alone (KIP-360).
-  await atCoordinator(cluster, 'transaction', id, async (nodeId) => {
+  await changeAtCoordinator(cluster, 'transaction', id, async (nodeId) => {
     const response = await fence(cluster, nodeId, open);
     if (response.errorCode === ErrorCode.CONCURRENT_TRANSACTIONS) throw unfinished;
     accepted(response, `the transaction of ${id} is aborted, but its producer is not fenced`);

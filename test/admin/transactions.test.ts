@@ -2,6 +2,7 @@ import { deepEqual, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import { ClusterClient } from '../../src/admin/cluster_client.ts';
 import { abortTransaction, openTransaction } from '../../src/admin/transactions.ts';
+import { ErrorCode } from '../../src/protocol/errors.ts';
 import type { Message } from '../../src/protocol/schema_language.ts';
 
 /**
@@ -19,6 +20,7 @@ async function abort(level: number, producerEpoch: number, ...looks: string[]): 
     if (name !== 'DescribeTransactionsRequest') {
       return { producerEpoch, coordinators: [], supportedFeatures: features, finalizedFeatures: features };
     }
+    if (looks[0] === 'gone') return { transactionStates: [{ errorCode: ErrorCode.NOT_COORDINATOR }] };
     const [transactionState, start] = looks.shift()!.split(' ');
     const producer = { transactionalId: 't', producerId: 7n, producerEpoch: 0 };
     return {
@@ -27,10 +29,11 @@ async function abort(level: number, producerEpoch: number, ...looks: string[]): 
   };
   const askAny = ({ request }: { request: Message }) => Promise.resolve({ errorCode: 0, ...answer(request.name) });
   const ask = (_: number, api: { request: Message }) => askAny(api);
+  let nowMs = 0;
   const parts = {
-    options: { requestTimeoutMs: 1000, clock: { monotonicMs: () => 0 } },
+    options: { requestTimeoutMs: 1000, clock: { monotonicMs: () => nowMs } },
     learn() {},
-    pause() {},
+    pause: (pauseMs: number) => (nowMs += pauseMs),
     ask,
     askAny,
   };
@@ -50,4 +53,8 @@ test('a transaction that is committed just before its abort is not called aborte
   await rejects(abort(2, 1, 'Ongoing 1', 'CompleteAbort 2'), /may be committed/);
   await rejects(abort(2, 1, 'Ongoing 1', 'CompleteCommit 1'), /may be committed/);
   await rejects(abort(1, 1, 'Ongoing 1', 'Empty -1'), /may be committed/);
+});
+
+test('an abort whose coordinator has gone is in doubt', async () => {
+  await rejects(abort(2, 1, 'Ongoing 1', 'gone'), /may still take effect/);
 });
