@@ -7,7 +7,7 @@ import { Loaded } from './parts/loaded.tsx';
 import { apiEvents } from './state/api.ts';
 import { useQuery } from './state/query.ts';
 import { Session } from './state/session.ts';
-import { stored, whenEmptiedElsewhere } from './state/stored.ts';
+import { stored, whenChangedElsewhere } from './state/stored.ts';
 
 function Console(): VNode {
   const query = useQuery<SessionState>('/session', {}, { pauseMs: 30_000, alsoAfter: ['session'] });
@@ -35,4 +35,4 @@ function restart(): void {
   render(<Console />, root);
 }
 apiEvents.addEventListener('logout', restart);
-whenEmptiedElsewhere('session', restart);
+whenChangedElsewhere('session', (key) => (key === '' ? restart() : apiEvents.dispatchEvent(new Event('session'))));

@@ -22,10 +22,10 @@ export function store(name: string, value: string): void {
   }
 }
 
-/** Calls `listener` when another tab empties the text. */
-export function whenEmptiedElsewhere(name: string, listener: () => void): void {
+/** Calls `listener` when another tab changes the text. */
+export function whenChangedElsewhere(name: string, listener: (value: string) => void): void {
   addEventListener('storage', ({ key, oldValue, newValue }) => {
-    if (key === keyOf(name) && oldValue && !newValue) listener();
+    if (key === keyOf(name) && (oldValue || newValue)) listener(newValue ?? '');
   });
 }
 

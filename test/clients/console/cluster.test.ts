@@ -114,6 +114,16 @@ describe('the console of a cluster', { skip }, () => {
     await (await other.newTab()).visit('topics', 'Log in as a user');
   });
 
+  test('a login in one tab shows in the others', async () => {
+    await using other = await ConsolePage.open(cluster.nodes[0].httpUrl!);
+    const tab = await other.newTab();
+    // Without its slow poll, only the login can make the tab ask again.
+    await tab.page.addInitScript('setTimeout = ((real) => (run, ms) => (ms >= 30000 ? 0 : real(run, ms)))(setTimeout)');
+    for (const one of [tab, other]) await one.visit('topics', 'Log in as a user');
+    await other.logIn('guest', 'guest-secret');
+    await tab.see('User:guest on node 1');
+  });
+
   test('a link leads through the login, which outlasts a reload', async () => {
     await ui.visit('topics');
     await ui.logIn('admin', 'wrong');
