@@ -9,6 +9,7 @@ import { type Column, figure, Table } from '../parts/table.tsx';
 import { BrokerLink, byteRate, bytes, count, Name, rate } from '../parts/text.tsx';
 import { linkTo } from '../state/place.ts';
 import { useQuery } from '../state/query.ts';
+import { useSession } from '../state/session.ts';
 import { GROUP_COLUMNS, NoGroups } from './groups/groups.tsx';
 import { NoTopics, TOPIC_COLUMNS } from './topics/topics.tsx';
 
@@ -72,13 +73,17 @@ function Verdict({ verdict, reasons, brokers, controllerId }: Omit<Facts, 'histo
   // Only its leader describes the quorum, but any node tells which members are dead.
   const places = controllerId === null ? { ...PLACES, quorum: MEMBERS, brokers: MEMBERS } : PLACES;
   const [tone, sign] = VERDICTS[verdict];
+  const { isSecured } = useSession();
   return (
     <div class={`notice verdict ${tone}`} role="status">
       <span aria-hidden>{sign}</span>
       <div>
         <h2>The cluster is {verdict === 'unknown' ? 'being checked' : verdict}</h2>
         {verdict === 'well' && (
-          <p>{countText(brokers.length, 'broker')} up. Every partition has a leader, and all replicas are in sync.</p>
+          <p>
+            {countText(brokers.length, 'broker')} up. Every partition{isSecured && ' that you may see'} has a leader,
+            and all its replicas are in sync.
+          </p>
         )}
         {reasons.map(({ text, about }) => (
           <p>
