@@ -198,7 +198,7 @@ export class Rebalances {
     if (lost.length > 0) this.#history.leftBehind(group.id, lost);
     if (group.members.size > 0 && !group.electJoinedLeader()) {
       // Only static members are left, and none of them has joined again yet.
-      return this.#endPhase(group, group.rebalanceTimeoutMs, () => this.#completeJoin(group));
+      return this.#endPhase(group, Math.max(group.rebalanceTimeoutMs, RETRY_MS_MIN), () => this.#completeJoin(group));
     }
     if (this.#delayed.delete(group)) this.#reportDelayed();
     group.beginGeneration(clock.wallMs());
@@ -265,5 +265,7 @@ export function syncResponse({ protocolType, protocol }: ClassicGroup, { assignm
 
 /** After this time, an administrator wants to know why the members of a group get no messages. */
 const LONG_JOIN_MS = 10_000;
+/** A client may choose a rebalance timeout of 0, which would keep the shard busy until its session ends. */
+const RETRY_MS_MIN = 100;
 const DELAYED =
   'a group gets no messages until all its members have joined its rebalance: check the members that the log names, or wait until they are removed';

@@ -1,4 +1,4 @@
-import { deepEqual, equal, match } from 'node:assert/strict';
+import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '../../../../src/protocol/errors.ts';
 import { bytesOf, GroupMachine } from '../../machine.ts';
@@ -170,6 +170,18 @@ test('an administrator removes a static member by its instance id', () => {
   equal(groups.leave('', 5, { groupInstanceId: 'other' }).members[0]!.errorCode, ErrorCode.UNKNOWN_MEMBER_ID);
   equal(groups.leave('', 5, { groupInstanceId: 'worker' }).members[0]!.errorCode, 0);
   equal(groups.heartbeat(memberId, 1, 'worker'), ErrorCode.UNKNOWN_MEMBER_ID);
+});
+
+test('a rebalance that waits for a static member with a tiny rebalance timeout does not keep the shard busy', (t) => {
+  const groups = new GroupMachine();
+  const first = groups.oneMember();
+  groups.join({ groupInstanceId: 'worker', rebalanceTimeoutMs: 1 });
+  groups.join({ memberId: first });
+  groups.leave(first);
+  const turn = t.mock.method(groups, 'turn');
+  groups.pass(1_000);
+  equal(groups.describe().groupState, 'PreparingRebalance');
+  ok(turn.mock.callCount() < 20);
 });
 
 test('a rebalance does not wait for a client that has got an id but leaves before it joins', () => {
