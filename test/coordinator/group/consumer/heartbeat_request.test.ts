@@ -39,6 +39,7 @@ test('an invalid heartbeat is rejected with its reason, and creates no group', (
   }
   equal(groups.send(JOIN, 1, 'c'.repeat(11_000)).answer!.errorCode, ErrorCode.INVALID_REQUEST);
   deepEqual([groups.list(), groups.log.endOffset], [[], 0]);
+  ok(groups.lines.some(({ fields }) => fields.why === 'Set group.remote.assignor to uniform.'));
 });
 
 test('in version 0 the coordinator chooses the id of a member that joins', () => {
