@@ -174,7 +174,7 @@ export class StreamsGroups {
     if (group.metadata.epoch !== groupEpoch) this.#warnOfUnequalInputs(beat);
     this.#noteShutdown(group, request, client);
     if (request.memberEpoch === MemberEpoch.joining) this.#askedForReport.delete(before);
-    if (reported === null && this.#asksForReport(group, memberId, before)) return REPORT_NEEDED;
+    if (reported === null && this.#asksForReport(group, memberId, before)) return TASKS_NEEDED;
     const { epoch, assigned } = group.currentOf(memberId);
     const hasChanged = assigned !== before.assigned;
     if (hasChanged && group.members.get(memberId)!.userEndpoint !== null) group.endpointChanges++;
@@ -370,7 +370,7 @@ function assignmentConfigs({ standbyReplicas, rackAwareTags }: StreamsSettings):
   return configs;
 }
 
-const REPORT_NEEDED = rejection(
+const TASKS_NEEDED = rejection(
   ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
   'Repeat the heartbeat with the tasks of the member.',
 );
