@@ -10,7 +10,6 @@ import { hasError, withError } from '../protocol/response_errors.ts';
 import type { Decoded, Encodable, EncodableInSteps, Fields, Message } from '../protocol/schema_language.ts';
 import { CLUSTER } from '../security/authorizer/operations.ts';
 import { Rights } from '../security/authorizer/rights.ts';
-import { afterReading } from './after_reading.ts';
 import { clientOf } from './client_identity.ts';
 import { mayAskControl, missingPermission } from './cluster_permission.ts';
 import { awaited } from './gathering.ts';
@@ -99,7 +98,7 @@ export function forwardedHandler<Q extends Fields, R extends Fields>(call: Forwa
       const body = checked?.rest ?? received;
       const answered = (answer: ByteReader | null): void => {
         const refusal = answer === null ? null : refusalOf(answer);
-        if (refusal === 'late') return afterReading(host.clock, awaited<void>(request, host, askUnlessGivenUp));
+        if (refusal === 'late') return request.origin.readAhead(awaited<void>(request, host, askUnlessGivenUp));
         const decided = answer === null || refusal !== null ? null : responses.decode(answer, version);
         request.isForOtherController = kind.route === 'active controller' && hasError(decided, isNotController);
         let converted =

@@ -24,6 +24,8 @@ export interface RequestOrigin {
   readonly isEncrypted: boolean;
   /** True if the client has closed its side of the connection. */
   readonly hasEnded?: boolean;
+  /** Calls `proceed` outside a turn, once `hasEnded` is up to date after a delay. */
+  readAhead(proceed: () => void): void;
   readonly socket?: Pick<Socket, 'tls' | 'remotePort'>;
   /** Set by the handler of ApiVersions. */
   software?: ClientSoftware;
@@ -167,6 +169,7 @@ const NOBODY: RequestOrigin = {
   session: new Session(ANONYMOUS, ''),
   login: null,
   isEncrypted: false,
+  readAhead() {},
 };
 
 /**

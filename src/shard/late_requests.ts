@@ -1,4 +1,3 @@
-import { afterReading } from '../api/after_reading.ts';
 import { apiTable } from '../api/table.ts';
 import type { Clock } from '../port/clock.ts';
 import { ApiKey } from '../protocol/api_keys.ts';
@@ -15,8 +14,11 @@ import type { Connections } from './network/connections.ts';
 export class LateRequests {
   readonly #connections: Connections;
   readonly #clock: Clock;
-  /** The connections that were held up, were open during a block, or may have waited to be accepted. */
-  readonly #suspects = new WeakMap<Connection, 'unchecked' | 'waiting' | 'waited'>();
+  /**
+   * The connections that were held up, were open during a block, or may have waited to be accepted. Until a change of theirs
+   * waits, the value is the time at which their delay ended.
+   */
+  readonly #suspects = new WeakMap<Connection, number | 'waiting' | 'waited'>();
   /** Until then, a new connection may have waited in the kernel's queue during the last block. */
   #backlogEndMs = -Infinity;
   /** When the shard last ran. Infinity while it sleeps without connections. */
@@ -45,20 +47,23 @@ export class LateRequests {
   admit(connection: Connection, apiKey: number): boolean {
     if (Math.max(this.#seenMs - connection.headSinceMs, connection.longestPauseMs) > BLOCK_MS) {
       connection.longestPauseMs = 0;
-      this.#suspect(connection);
+      this.#suspect(connection, this.#seenMs);
     }
     if (!CHANGES.has(apiKey)) return true;
     // The shard may have been blocked earlier in this turn.
     this.#lookForBlock(this.#clock.monotonicMs());
     // Some clients repeat a request on a new connection without waiting for ApiVersions.
     if (!connection.hasSentChange && connection.openedMs < this.#backlogEndMs) {
-      this.#suspects.set(connection, 'unchecked');
+      this.#suspect(connection, this.#backlogEndMs);
     }
     connection.hasSentChange = true;
     const state = this.#suspects.get(connection);
-    if (state === 'unchecked') this.#awaitEnd(connection);
-    if (state === 'unchecked' || state === 'waiting') return false;
-    if (this.#suspects.delete(connection) && connection.hasEnded) {
+    // A request that finds the queue empty well after the delay was not sent during it.
+    const mustWait = typeof state === 'number' && connection.queuedSinceMs <= state + BLOCK_MS;
+    if (mustWait) this.#awaitEnd(connection);
+    if (mustWait || state === 'waiting') return false;
+    this.#suspects.delete(connection);
+    if (state === 'waited' && connection.hasEnded) {
       this.#connections.drop(connection, GIVEN_UP);
       return false;
     }
@@ -69,19 +74,20 @@ export class LateRequests {
   #lookForBlock(nowMs: number): void {
     if (nowMs - this.#seenMs > BLOCK_MS) {
       this.#backlogEndMs = nowMs + BACKLOG_MS;
-      for (const connection of this.#connections.all()) this.#suspect(connection);
+      for (const connection of this.#connections.all()) this.#suspect(connection, nowMs);
     }
     this.#seenMs = nowMs;
   }
 
-  #suspect(connection: Connection): void {
+  #suspect(connection: Connection, delayEndMs: number): void {
+    const state = this.#suspects.get(connection) ?? -Infinity;
     // A request waits only once. Otherwise it would never begin on a disk that blocks each turn.
-    if (!this.#suspects.has(connection)) this.#suspects.set(connection, 'unchecked');
+    if (typeof state === 'number') this.#suspects.set(connection, Math.max(state, delayEndMs));
   }
 
   #awaitEnd(connection: Connection): void {
     this.#suspects.set(connection, 'waiting');
-    afterReading(this.#clock, () => {
+    connection.readAhead(() => {
       this.#suspects.set(connection, 'waited');
       this.#connections.run(connection);
     });

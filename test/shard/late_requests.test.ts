@@ -1,33 +1,31 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
-import type { Clock } from '../../src/port/clock.ts';
+import { test, type TestContext } from 'node:test';
 import { ApiKey } from '../../src/protocol/api_keys.ts';
 import { LateRequests } from '../../src/shard/late_requests.ts';
-import { PAUSED_FOR_ARENA, type Connection } from '../../src/shard/network/connection.ts';
-import type { Connections } from '../../src/shard/network/connections.ts';
+import { PAUSED_FOR_ARENA } from '../../src/shard/network/connection.ts';
 import { SmallShard } from './small_shard.ts';
 
-test('a busy shard reads the socket again before it admits a change that has waited (I7)', () => {
+/** Returns a connection with a queued request, on a shard whose timers run only when the test calls them. */
+function setUp(context: TestContext) {
+  const shard = new SmallShard();
+  const { clock } = shard.requests;
   const timers: (() => void)[] = [];
   const deferred: (() => void)[] = [];
-  const clock: Clock = {
-    monotonicMs: () => 3000,
-    wallMs: () => 0,
-    schedule(_delayMs, callback) {
-      timers.push(callback);
-      return { cancel() {} };
-    },
-    defer: (callback) => void deferred.push(callback),
-  };
-  const connection = { openedMs: 0, hasSentChange: false, hasEnded: false } as Connection;
-  const dropped: Connection[] = [];
-  const connections: Partial<Connections> = {
-    all: () => [connection],
-    run() {},
-    drop: (one) => void dropped.push(one),
-  };
-  const late = new LateRequests(connections as Connections, clock);
-  late.beginTurn(0);
+  context.mock.method(clock, 'schedule', (_delayMs: number, callback: () => void) => {
+    timers.push(callback);
+    return { cancel() {} };
+  });
+  context.mock.method(clock, 'defer', (callback: () => void) => void deferred.push(callback));
+  shard.connect();
+  const [connection] = shard.connections.all();
+  connection!.queuedSinceMs = shard.nowMs;
+  return { shard, timers, deferred, connection: connection!, late: new LateRequests(shard.connections, clock) };
+}
+
+test('a busy shard reads the socket again before it admits a change that has waited (I7)', (context) => {
+  const { shard, timers, deferred, connection, late } = setUp(context);
+  late.beginTurn(shard.nowMs);
+  shard.nowMs += 3000;
   assert.equal(late.admit(connection, ApiKey.EndTxn), false);
 
   timers.pop()!();
@@ -35,20 +33,18 @@ test('a busy shard reads the socket again before it admits a change that has wai
 
   connection.hasEnded = true;
   deferred.pop()!();
+  assert.equal(connection.isOpen, true);
   assert.equal(late.admit(connection, ApiKey.EndTxn), false);
-  assert.deepEqual(dropped, [connection]);
+  assert.equal(connection.isOpen, false);
 });
 
-test('a change waits for the end of its connection if reading was paused for long (I7)', () => {
+test('a change waits for the end of its connection if reading was paused for long (I7)', (context) => {
   for (const pauseMs of [1000, 3000]) {
-    const shard = new SmallShard();
-    shard.connect();
-    const [connection] = shard.connections.all();
-    connection!.pause(PAUSED_FOR_ARENA);
+    const { shard, connection, late } = setUp(context);
+    connection.pause(PAUSED_FOR_ARENA);
     shard.nowMs += pauseMs;
-    connection!.resume(PAUSED_FOR_ARENA);
-    const late = new LateRequests(shard.connections, { ...shard.requests.clock, schedule: () => ({ cancel() {} }) });
+    connection.resume(PAUSED_FOR_ARENA);
     late.beginTurn(shard.nowMs);
-    assert.equal(late.admit(connection!, ApiKey.EndTxn), pauseMs === 1000);
+    assert.equal(late.admit(connection, ApiKey.EndTxn), pauseMs === 1000);
   }
 });

@@ -70,6 +70,10 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
   hasProduced = false;
   /** True once `LateRequests` has seen a change of this connection. */
   hasSentChange = false;
+  /** True during `readAhead`. */
+  isReadingAhead = false;
+  /** When a frame last found the queue empty. */
+  queuedSinceMs = Infinity;
   /** Since when the oldest queued frame has been the next to begin. */
   headSinceMs = Infinity;
   /** The longest pause of reading that `LateRequests` has not noted yet. */
@@ -261,7 +265,7 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
   }
 
   frame(place: number, length: number): void {
-    if (this.frames.size === 0) this.headSinceMs = this.lastActivityMs;
+    if (this.frames.size === 0) this.headSinceMs = this.queuedSinceMs = this.lastActivityMs;
     this.frames.push(place, length);
   }
 
@@ -307,6 +311,10 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
     // Restarts the time in which the frame must make progress, because it could make none while reading was paused.
     this.#receiver.mark(nowMs);
     this.socket.resumeReading();
+  }
+
+  readAhead(proceed: () => void): void {
+    this.#owner.readAhead(this, proceed);
   }
 
   /** True if reading is paused for a reason other than memory for the incomplete frame. */
@@ -370,6 +378,7 @@ interface ConnectionOwner {
   received(connection: Connection, length: number): void;
   written(connection: Connection): void;
   ended(connection: Connection): void;
+  readAhead(connection: Connection, proceed: () => void): void;
   secured(connection: Connection): void;
   closed(connection: Connection, tlsFailure?: string): void;
   drop(connection: Connection, why: string): void;

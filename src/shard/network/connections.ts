@@ -220,6 +220,22 @@ export class Connections {
     this.#host.stopWaiting(connection);
   }
 
+  /**
+   * Calls `proceed` outside a turn, once `hasEnded` tells whether the client has closed the connection. After a delay, that end
+   * can still lie unread behind many requests, so the queue may grow meanwhile.
+   */
+  readAhead(connection: Connection, proceed: () => void): void {
+    connection.isReadingAhead = true;
+    if (connection.frames.size < queuedFramesMax(connection)) connection.resume(PAUSED_FOR_QUEUE);
+    const end = (): void => {
+      connection.isReadingAhead = false;
+      if (connection.isOpen) this.limitQueue(connection);
+      proceed();
+    };
+    // A busy shard may not have read the socket again when the timer fires. Deferring lets it read first.
+    this.#clock.schedule(READ_AHEAD_MS, () => this.#clock.defer(end));
+  }
+
   /** Called after a frame has left the queue. Resumes reading if the queue is short enough. */
   begun(connection: Connection): void {
     if (connection.login !== null) this.#logins.recount(connection);
@@ -498,11 +514,14 @@ export class Connections {
 
 /** Returns the number of queued requests from which on a connection is not read. */
 function queuedFramesMax(connection: Connection): number {
-  return connection.isStranger ? STRANGER_FRAMES_MAX : QUEUED_FRAMES_MAX;
+  if (connection.isStranger) return STRANGER_FRAMES_MAX;
+  return connection.isReadingAhead ? READ_AHEAD_FRAMES_MAX : QUEUED_FRAMES_MAX;
 }
 
 const QUEUED_FRAMES_MAX = 64;
 const STRANGER_FRAMES_MAX = 2;
+const READ_AHEAD_FRAMES_MAX = 10_000;
+const READ_AHEAD_MS = 50;
 /** A part of the processor's L2 cache, so that received data is written to the log while still in the cache. */
 const RECEIVED_BYTES_A_TURN = 1024 * 1024;
 /** Kept free, because the kernel still delivers data until reading has stopped on all connections. */

@@ -101,6 +101,34 @@ for (const givesUp of [true, false]) {
   });
 }
 
+for (const [thread, what] of ['control', 'the shards'].entries()) {
+  test(`a given-up deletion that waited for ${what} is dropped although many requests lie behind it`, () => {
+    using scenario = new TransactionScenario({ replicas: [[3]] });
+    const [connection] = connect(scenario, 1);
+    if (thread === 0) scenario.node(COORDINATOR).process!.threads[0]!.stall(2400);
+    else blockShards(scenario, COORDINATOR, 2400);
+    for (let count = 0; count < 2000; count++) connection!.send(DELETION.call, DELETION.body, ignore, ignore);
+    scenario.world.runFor(1000);
+    connection!.close();
+    scenario.world.runFor(3000);
+    assert.notEqual(scenario.leader(TOPIC), undefined);
+  });
+}
+
+test('a change that is sent long after a block runs, although its client closes at once', () => {
+  using scenario = new TransactionScenario();
+  const producer = scenario.init('teller', 1);
+  scenario.write(producer, 'first');
+  const [connection] = connect(scenario, 1);
+  blockShards(scenario, COORDINATOR, 3000);
+  scenario.world.runFor(16_000);
+  const { call, body } = wire.ending(producer, true);
+  connection!.send(call, body, ignore, ignore);
+  scenario.world.runFor(20);
+  connection!.close();
+  assert.equal(scenario.settledState(producer), 'CompleteCommit');
+});
+
 test('a deletion that waited for control is dropped if the shard reads the end of its connection just afterwards', () => {
   using scenario = new TransactionScenario({ replicas: [[3]] });
   const [connection] = connect(scenario, 1);
