@@ -6,7 +6,7 @@ import {
 import { REBALANCE_MS } from '../clients/sim_group_member.ts';
 import type { Script } from '../transactions/script.ts';
 import { HeartbeatMember, type Beat, type Echo } from './heartbeat_member.ts';
-import { byTopic } from './partitions.ts';
+import { byTopic, nameOf } from './partitions.ts';
 import { GROUP_ID, type Instance } from './stage.ts';
 
 const HEARTBEAT = { apiKey: ApiKey.ConsumerGroupHeartbeat, apiVersion: 1, request, response };
@@ -39,5 +39,30 @@ export class ConsumerMember extends HeartbeatMember {
     );
     if (names.length === 0 && assigned?.[0] !== undefined) this.stage.count('assigned by expression');
     return echo && { ...echo, assigned: assigned ?? null };
+  }
+}
+
+/**
+ * Like franz-go, it lists its partitions under the id that their topic has now, and only when that list changes. So it can list
+ * those of a recreated topic before it gains them, and never afterwards.
+ */
+export class NameBoundMember extends ConsumerMember {
+  /** No coordinator could notice that it keeps a partition of a deleted topic. */
+  protected override readonly mayCling = false;
+  readonly #names = new Map<string, string>();
+  #listed = '';
+
+  protected override *send(beat: Beat): Script<Echo | null> {
+    const { host } = this.stage;
+    for (const { id, name } of host.topics.values()) this.#names.set(id, name);
+    const owned = Array.from(this.owned.values(), ({ topic, index }) => ({
+      topic: host.topics.get(this.#names.get(topic) ?? '')?.id ?? topic,
+      index,
+    }));
+    const listed = [...new Set(owned.map(nameOf))].sort().join();
+    const isNew = listed !== this.#listed;
+    this.#listed = listed;
+    if (isNew && owned.some((one) => !this.owned.has(nameOf(one)))) this.stage.count('report ahead of a gain');
+    return yield* super.send({ ...beat, owned: beat.isFull || isNew ? owned : null });
   }
 }

@@ -1,5 +1,5 @@
 import { ClassicMember } from './classic_member.ts';
-import { ConsumerMember } from './consumer_member.ts';
+import { ConsumerMember, NameBoundMember } from './consumer_member.ts';
 import type { Member, Protocol } from './member.ts';
 import type { RunOptions } from './options.ts';
 import { TOPIC_NAMES, type Instance, type Stage } from './stage.ts';
@@ -43,7 +43,9 @@ export class Fleet {
   start(instance: Instance): void {
     const { random } = this.#stage.world;
     const protocol = random.pick(this.#protocols);
-    const member = new CLIENTS[protocol](this.#stage, instance, `${instance.name}.${this.#members.length}`);
+    const number = this.#members.length;
+    const Client = protocol === 'consumer' && number % 3 === 2 ? NameBoundMember : CLIENTS[protocol];
+    const member = new Client(this.#stage, instance, `${instance.name}.${number}`);
     this.#members.push(member);
     member.start(random.between(0, random.pick([300, 1500])));
   }

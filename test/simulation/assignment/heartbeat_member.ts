@@ -27,6 +27,8 @@ interface Callback {
 
 /** A member that the broker assigns. Like Java's client it sends only what has changed, and everything after a failure. */
 export abstract class HeartbeatMember extends Member {
+  /** See `ClientFaults.clingChance`. */
+  protected readonly mayCling: boolean = true;
   #assigned: readonly Partition[] = [];
   #callback: Callback | null = null;
   /** An assignment that has come during the callback. */
@@ -101,7 +103,8 @@ export abstract class HeartbeatMember extends Member {
     this.#assigned = assigned;
     this.take(assigned);
     if (this.owned.size === assigned.length) return;
-    this.#revokedMs ??= this.random.chance(faults.clingChance) ? Infinity : world.nowMs + this.random.pick([0, 0, 600]);
+    const clingChance = this.mayCling ? faults.clingChance : 0;
+    this.#revokedMs ??= this.random.chance(clingChance) ? Infinity : world.nowMs + this.random.pick([0, 0, 600]);
   }
 
   #revoke(): void {

@@ -10,6 +10,7 @@ testSuite(assignmentSuite, {
     'commit of a streams member',
     'late commit fenced',
     'report from before a gain',
+    'report ahead of a gain',
     'assigned by expression',
     'standby task assigned',
     'static member away',
