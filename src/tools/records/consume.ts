@@ -1,6 +1,7 @@
 import { once } from 'node:events';
-import { AdminError } from '../../admin/admin_error.ts';
+import { AdminError, orFailure } from '../../admin/admin_error.ts';
 import type { ClusterClient } from '../../admin/cluster_client.ts';
+import { topicConfigs } from '../../admin/configs.ts';
 import { chosenPartitions, existingTopics } from '../../admin/partitions.ts';
 import type { ReadRange } from '../../admin/records/fetched_records.ts';
 import { GroupMember, type Assignment, type GroupPosition } from '../../admin/records/group_member.ts';
@@ -104,8 +105,8 @@ function periodOf({ from, until, group }: ConsumeOptions): (timeMs: number) => b
   return (timeMs) => timeMs < 0 || (fromMs <= timeMs && timeMs < until);
 }
 
-async function readAlone(reading: Reading, { topics, partition }: ConsumeOptions): Promise<void> {
-  const { cluster, until, signal } = reading;
+async function readAlone(reading: Reading, { topics, partition, exit }: ConsumeOptions): Promise<void> {
+  const { cluster, from, until, signal } = reading;
   const chosen = await Promise.all(Array.from(new Set(topics), (topic) => chosenPartitions(cluster, topic, partition)));
   const ranges = await findRanges(reading, chosen.flat(), []);
   const counts = new Map(chosen.map((all) => [all[0]!.topic, all.length]));
@@ -114,6 +115,23 @@ async function readAlone(reading: Reading, { topics, partition }: ConsumeOptions
     followsBeyond: until.length === 0 && !partition ? counts : undefined,
   });
   for await (const records of reader) await reading.printer.print(records, signal, () => {});
+  const isCopy = exit && from === 'start' && until.length === 1 && !signal.aborted;
+  if (isCopy) await orFailure(warnOfCompaction(reading, ranges));
+}
+
+/** If a key is written again meanwhile, compaction can remove its old record, and the new one lies behind the end. */
+async function warnOfCompaction(reading: Reading, ranges: readonly ReadRange[]): Promise<void> {
+  const { cluster, tell } = reading;
+  const ends = await offsetsOf(cluster, ranges, 'end', reading);
+  const grown = new Set(ranges.filter(({ endOffset }, at) => endOffset < ends[at]!).map(({ topic }) => topic));
+  if (grown.size === 0) return;
+  for (const [topic, [policy]] of await topicConfigs(cluster, [...grown], ['cleanup.policy'])) {
+    if (!policy?.value?.includes('compact')) continue;
+    tell(
+      `warning: the compacted topic ${topic} was written to meanwhile, so the output can lack keys; ` +
+        'for a complete copy, stop its producers or raise its min.compaction.lag.ms',
+    );
+  }
 }
 
 async function readInGroup(reading: Reading, groupId: string, { topics, timeout }: ConsumeOptions): Promise<void> {

@@ -186,6 +186,21 @@ describe('consume', { timeout: hangLimitMs }, () => {
     equal(await consume('imported -f %v -e -g importer'), '513');
   });
 
+  test('warns that a copy can lack keys if a compacted topic grows meanwhile', async () => {
+    for (const policy of ['compact', 'delete']) {
+      const topic = `copied-${policy}`;
+      await client.createTopic(topic, 1, { 'cleanup.policy': policy });
+      await produce(`${topic} -k key`, 'old');
+      const quiet = run(`consume ${topic} -e`);
+      deepEqual([await quiet.text(), quiet.complained], ['old\n', '']);
+      const busy = run(`consume ${topic} -e`, {
+        beforeWrite: () => produce(`${topic} -k key`, 'new').then(() => null),
+      });
+      equal(await busy.text(), 'old\n');
+      equal(busy.complained.includes('can lack keys'), policy === 'compact');
+    }
+  });
+
   test('leaves out aborted and open transactions, and does not count markers', async () => {
     await client.createTopic('paid');
     const roles = { coordinator: askPatiently(client), leader: askPatiently(client) };
