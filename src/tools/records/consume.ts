@@ -105,8 +105,8 @@ function periodOf({ from, until, group }: ConsumeOptions): (timeMs: number) => b
   return (timeMs) => timeMs < 0 || (fromMs <= timeMs && timeMs < until);
 }
 
-async function readAlone(reading: Reading, { topics, partition, exit }: ConsumeOptions): Promise<void> {
-  const { cluster, from, until, signal } = reading;
+async function readAlone(reading: Reading, { topics, partition }: ConsumeOptions): Promise<void> {
+  const { cluster, until, signal } = reading;
   const chosen = await Promise.all(Array.from(new Set(topics), (topic) => chosenPartitions(cluster, topic, partition)));
   const ranges = await findRanges(reading, chosen.flat(), []);
   const counts = new Map(chosen.map((all) => [all[0]!.topic, all.length]));
@@ -115,7 +115,7 @@ async function readAlone(reading: Reading, { topics, partition, exit }: ConsumeO
     followsBeyond: until.length === 0 && !partition ? counts : undefined,
   });
   for await (const records of reader) await reading.printer.print(records, signal, () => {});
-  const isCopy = exit && from === 'start' && until.length === 1 && !signal.aborted;
+  const isCopy = until.length === 1 && until[0] === 'end' && !signal.aborted;
   if (isCopy) await orFailure(warnOfCompaction(reading, ranges));
 }
 
@@ -129,7 +129,7 @@ async function warnOfCompaction(reading: Reading, ranges: readonly ReadRange[]):
     if (!policy?.value?.includes('compact')) continue;
     tell(
       `warning: the compacted topic ${topic} was written to meanwhile, so the output can lack keys; ` +
-        'for a complete copy, stop its producers or raise its min.compaction.lag.ms',
+        'for a complete copy, stop its producers',
     );
   }
 }

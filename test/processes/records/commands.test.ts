@@ -193,7 +193,7 @@ describe('consume', { timeout: hangLimitMs }, () => {
       await produce(`${topic} -k key`, 'old');
       const quiet = run(`consume ${topic} -e`);
       deepEqual([await quiet.text(), quiet.complained], ['old\n', '']);
-      const busy = run(`consume ${topic} -e`, {
+      const busy = run(`consume ${topic} --offset 0 -e`, {
         beforeWrite: () => produce(`${topic} -k key`, 'new').then(() => null),
       });
       equal(await busy.text(), 'old\n');
