@@ -15,10 +15,10 @@ export class LateRequests {
   readonly #connections: Connections;
   readonly #clock: Clock;
   /**
-   * The connections that were held up, were open during a block, or may have waited to be accepted. Until a change of theirs
-   * waits, the value is the time at which their delay ended.
+   * The connections that were held up, were open during a block, or may have waited to be accepted. They stay here until their
+   * next change, because a busy shard can take any time to read what has gathered.
    */
-  readonly #suspects = new WeakMap<Connection, number | 'waiting' | 'waited'>();
+  readonly #suspects = new WeakMap<Connection, 'unchecked' | 'waiting' | 'waited'>();
   /** Until then, a new connection may have waited in the kernel's queue during the last block. */
   #backlogEndMs = -Infinity;
   /** When the shard last ran. Infinity while it sleeps without connections. */
@@ -47,23 +47,20 @@ export class LateRequests {
   admit(connection: Connection, apiKey: number): boolean {
     if (Math.max(this.#seenMs - connection.headSinceMs, connection.longestPauseMs) > BLOCK_MS) {
       connection.longestPauseMs = 0;
-      this.#suspect(connection, this.#seenMs);
+      this.#suspect(connection);
     }
     if (!CHANGES.has(apiKey)) return true;
     // The shard may have been blocked earlier in this turn.
     this.#lookForBlock(this.#clock.monotonicMs());
     // Some clients repeat a request on a new connection without waiting for ApiVersions.
     if (!connection.hasSentChange && connection.openedMs < this.#backlogEndMs) {
-      this.#suspect(connection, this.#backlogEndMs);
+      this.#suspects.set(connection, 'unchecked');
     }
     connection.hasSentChange = true;
     const state = this.#suspects.get(connection);
-    // A request that finds the queue empty well after the delay was not sent during it.
-    const mustWait = typeof state === 'number' && connection.queuedSinceMs <= state + BLOCK_MS;
-    if (mustWait) this.#awaitEnd(connection);
-    if (mustWait || state === 'waiting') return false;
-    this.#suspects.delete(connection);
-    if (state === 'waited' && connection.hasEnded) {
+    if (state === 'unchecked') this.#awaitEnd(connection);
+    if (state === 'unchecked' || state === 'waiting') return false;
+    if (this.#suspects.delete(connection) && connection.hasEnded) {
       this.#connections.drop(connection, GIVEN_UP);
       return false;
     }
@@ -74,15 +71,14 @@ export class LateRequests {
   #lookForBlock(nowMs: number): void {
     if (nowMs - this.#seenMs > BLOCK_MS) {
       this.#backlogEndMs = nowMs + BACKLOG_MS;
-      for (const connection of this.#connections.all()) this.#suspect(connection, nowMs);
+      for (const connection of this.#connections.all()) this.#suspect(connection);
     }
     this.#seenMs = nowMs;
   }
 
-  #suspect(connection: Connection, delayEndMs: number): void {
-    const state = this.#suspects.get(connection) ?? -Infinity;
+  #suspect(connection: Connection): void {
     // A request waits only once. Otherwise it would never begin on a disk that blocks each turn.
-    if (typeof state === 'number') this.#suspects.set(connection, Math.max(state, delayEndMs));
+    if (!this.#suspects.has(connection)) this.#suspects.set(connection, 'unchecked');
   }
 
   #awaitEnd(connection: Connection): void {

@@ -5,7 +5,7 @@ import { LateRequests } from '../../src/shard/late_requests.ts';
 import { PAUSED_FOR_ARENA } from '../../src/shard/network/connection.ts';
 import { SmallShard } from './small_shard.ts';
 
-/** Returns a connection with a queued request, on a shard whose timers run only when the test calls them. */
+/** Returns a connection on a shard whose timers run only when the test calls them. */
 function setUp(context: TestContext) {
   const shard = new SmallShard();
   const { clock } = shard.requests;
@@ -18,7 +18,6 @@ function setUp(context: TestContext) {
   context.mock.method(clock, 'defer', (callback: () => void) => void deferred.push(callback));
   shard.connect();
   const [connection] = shard.connections.all();
-  connection!.queuedSinceMs = shard.nowMs;
   return { shard, timers, deferred, connection: connection!, late: new LateRequests(shard.connections, clock) };
 }
 

@@ -72,8 +72,6 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
   hasSentChange = false;
   /** True during `readAhead`. */
   isReadingAhead = false;
-  /** When a frame last found the queue empty. */
-  queuedSinceMs = Infinity;
   /** Since when the oldest queued frame has been the next to begin. */
   headSinceMs = Infinity;
   /** The longest pause of reading that `LateRequests` has not noted yet. */
@@ -265,7 +263,7 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
   }
 
   frame(place: number, length: number): void {
-    if (this.frames.size === 0) this.headSinceMs = this.queuedSinceMs = this.lastActivityMs;
+    if (this.frames.size === 0) this.headSinceMs = this.lastActivityMs;
     this.frames.push(place, length);
   }
 

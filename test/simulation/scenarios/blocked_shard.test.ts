@@ -115,7 +115,7 @@ for (const [thread, what] of ['control', 'the shards'].entries()) {
   });
 }
 
-test('a change that is sent long after a block runs, although its client closes at once', () => {
+test('a given-up change is dropped even if the shard reads it long after its block (I7)', () => {
   using scenario = new TransactionScenario();
   const producer = scenario.init('teller', 1);
   scenario.write(producer, 'first');
@@ -126,7 +126,7 @@ test('a change that is sent long after a block runs, although its client closes 
   connection!.send(call, body, ignore, ignore);
   scenario.world.runFor(20);
   connection!.close();
-  assert.equal(scenario.settledState(producer), 'CompleteCommit');
+  assert.equal(scenario.settledState(producer), 'Ongoing');
 });
 
 test('a deletion that waited for control is dropped if the shard reads the end of its connection just afterwards', () => {
