@@ -98,7 +98,7 @@ export function forwardedHandler<Q extends Fields, R extends Fields>(call: Forwa
       const body = checked?.rest ?? received;
       const answered = (answer: ByteReader | null): void => {
         const refusal = answer === null ? null : refusalOf(answer);
-        if (refusal === 'late') return request.origin.readAhead(awaited<void>(request, host, askUnlessGivenUp));
+        if (refusal === 'late') return request.origin.readAhead(awaited(request, host, askAgain));
         const decided = answer === null || refusal !== null ? null : responses.decode(answer, version);
         request.isForOtherController = kind.route === 'active controller' && hasError(decided, isNotController);
         let converted =
@@ -116,10 +116,9 @@ export function forwardedHandler<Q extends Fields, R extends Fields>(call: Forwa
         const header = clientCall(kind, from, { apiVersion: version, forwarding });
         host.ask(CONTROL, header, write, awaited(request, host, answered));
       };
-      const askUnlessGivenUp = (): void => {
-        if (request.origin.hasEnded === true) return host.closeConnection(request, GIVEN_UP);
-        // It is not refused twice. Otherwise it would never run on a disk that blocks each turn.
-        ask({ ...sender, arrivalMs: Infinity });
+      const askAgain = (isAwaited: boolean): void => {
+        if (isAwaited) ask({ ...sender, arrivalMs: host.clock.monotonicMs() });
+        else host.closeConnection(request, GIVEN_UP);
       };
       ask(sender);
     },
@@ -164,7 +163,7 @@ function refused<Response>(response: Response, refusal: Exclude<Refusal, 'late'>
   }
 }
 
-const GIVEN_UP = 'its client gave up a request while the control thread was blocked';
+const GIVEN_UP = 'a request had to wait for the control thread, and its client has given up or could not be heard';
 const NOT_FORWARDED =
   'The active controller accepts no forwarded requests from this broker. Nothing has changed. The log of the broker says why.';
 const RESOURCES_MAX = 150_000;

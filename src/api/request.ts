@@ -22,10 +22,8 @@ export interface RequestOrigin {
   readonly login: ServerLogin | null;
   /** Whether the connection has TLS, so that the kernel cannot send records from their files. */
   readonly isEncrypted: boolean;
-  /** True if the client has closed its side of the connection. */
-  readonly hasEnded?: boolean;
-  /** Calls `proceed` outside a turn, once `hasEnded` is up to date after a delay. */
-  readAhead(proceed: () => void): void;
+  /** Finds out after a delay whether the client still waits for its response, and calls `proceed` outside a turn. */
+  readAhead(proceed: (isAwaited: boolean) => void): void;
   readonly socket?: Pick<Socket, 'tls' | 'remotePort'>;
   /** Set by the handler of ApiVersions. */
   software?: ClientSoftware;

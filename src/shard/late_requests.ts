@@ -18,7 +18,7 @@ export class LateRequests {
    * The connections that were held up, were open during a block, or may have waited to be accepted. They stay here until their
    * next change, because a busy shard can take any time to read what has gathered.
    */
-  readonly #suspects = new WeakMap<Connection, 'unchecked' | 'waiting' | 'waited'>();
+  readonly #suspects = new WeakMap<Connection, 'unchecked' | 'waiting' | 'awaited' | 'given up'>();
   /** Until then, a new connection may have waited in the kernel's queue during the last block. */
   #backlogEndMs = -Infinity;
   /** When the shard last ran. Infinity while it sleeps without connections. */
@@ -60,7 +60,7 @@ export class LateRequests {
     const state = this.#suspects.get(connection);
     if (state === 'unchecked') this.#awaitEnd(connection);
     if (state === 'unchecked' || state === 'waiting') return false;
-    if (this.#suspects.delete(connection) && connection.hasEnded) {
+    if (state === 'given up' || (this.#suspects.delete(connection) && connection.hasEnded)) {
       this.#connections.drop(connection, GIVEN_UP);
       return false;
     }
@@ -83,8 +83,8 @@ export class LateRequests {
 
   #awaitEnd(connection: Connection): void {
     this.#suspects.set(connection, 'waiting');
-    connection.readAhead(() => {
-      this.#suspects.set(connection, 'waited');
+    connection.readAhead((isAwaited) => {
+      this.#suspects.set(connection, isAwaited ? 'awaited' : 'given up');
       this.#connections.run(connection);
     });
   }
@@ -111,4 +111,4 @@ export const CHANGES: ReadonlySet<number> = new Set([
 const BLOCK_MS = 2000;
 /** Time to empty the accept queue. Node takes only one connection in each round of its event loop. */
 const BACKLOG_MS = 10_000;
-const GIVEN_UP = 'its client gave up a change that had to wait';
+const GIVEN_UP = 'a change had to wait, and its client has given up or could not be heard';

@@ -47,3 +47,29 @@ test('a change waits for the end of its connection if reading was paused for lon
     assert.equal(late.admit(connection, ApiKey.EndTxn), pauseMs === 1000);
   }
 });
+
+for (const outcome of ['has gone', 'waits', 'is never heard']) {
+  test(`a change that has waited does not begin while the arena is full, and its client ${outcome}`, (context) => {
+    const { shard, timers, deferred, connection, late } = setUp(context);
+    const admitAfter = (passedMs: number): boolean => {
+      shard.nowMs += passedMs;
+      timers.pop()!();
+      deferred.pop()!();
+      return late.admit(connection, ApiKey.DeleteTopics);
+    };
+    late.beginTurn(shard.nowMs);
+    shard.nowMs += 3000;
+    connection.pause(PAUSED_FOR_ARENA);
+    assert.equal(late.admit(connection, ApiKey.DeleteTopics), false);
+    assert.equal(admitAfter(50), false);
+
+    shard.nowMs += 49;
+    if (outcome !== 'is never heard') connection.resume(PAUSED_FOR_ARENA);
+    assert.equal(admitAfter(1), false, 'reading has only just resumed');
+    assert.equal(connection.isOpen, true);
+
+    connection.hasEnded = outcome === 'has gone';
+    assert.equal(admitAfter(5000), outcome === 'waits');
+    assert.equal(connection.isOpen, outcome === 'waits');
+  });
+}

@@ -105,7 +105,8 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
   /** True if the client has fetched. Its session and its positions are known only to this shard. */
   #hasFetched = false;
   #pauses = 0;
-  #pausedSinceMs = 0;
+  /** When reading was last paused or resumed. */
+  #switchedMs = -Infinity;
   /** True until the kernel has taken all of the last write, whose memory is pinned. */
   isBlocked = false;
   /** When the kernel last took some of that write, and `Socket.writeMark` at that time. */
@@ -295,7 +296,7 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
   pause(reason: number): void {
     if (this.#pauses === 0 && this.isOpen) {
       this.socket.pauseReading();
-      this.#pausedSinceMs = this.#owner.nowMs();
+      this.#switchedMs = this.#owner.nowMs();
     }
     this.#pauses |= reason;
   }
@@ -305,13 +306,19 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
     this.#pauses &= ~reason;
     if (this.#pauses !== 0 || !this.isOpen) return;
     const nowMs = this.#owner.nowMs();
-    this.longestPauseMs = Math.max(this.longestPauseMs, nowMs - this.#pausedSinceMs);
+    this.longestPauseMs = Math.max(this.longestPauseMs, nowMs - this.#switchedMs);
+    this.#switchedMs = nowMs;
     // Restarts the time in which the frame must make progress, because it could make none while reading was paused.
     this.#receiver.mark(nowMs);
     this.socket.resumeReading();
   }
 
-  readAhead(proceed: () => void): void {
+  /** Returns whether reading has not been paused since then. */
+  wasReadSince(startMs: number): boolean {
+    return this.#pauses === 0 && this.#switchedMs <= startMs;
+  }
+
+  readAhead(proceed: (isAwaited: boolean) => void): void {
     this.#owner.readAhead(this, proceed);
   }
 
@@ -376,7 +383,7 @@ interface ConnectionOwner {
   received(connection: Connection, length: number): void;
   written(connection: Connection): void;
   ended(connection: Connection): void;
-  readAhead(connection: Connection, proceed: () => void): void;
+  readAhead(connection: Connection, proceed: (isAwaited: boolean) => void): void;
   secured(connection: Connection): void;
   closed(connection: Connection, tlsFailure?: string): void;
   drop(connection: Connection, why: string): void;

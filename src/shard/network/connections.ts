@@ -221,19 +221,28 @@ export class Connections {
   }
 
   /**
-   * Calls `proceed` outside a turn, once `hasEnded` tells whether the client has closed the connection. After a delay, that end
-   * can still lie unread behind many requests, so the queue may grow meanwhile.
+   * Finds out whether the client still waits for its responses, and calls `proceed` outside a turn. After a delay, the end of
+   * the connection can lie unread behind many requests, so the queue may grow meanwhile. If the connection cannot be read for
+   * seconds, its client counts as gone: to close on one that waits costs only a retry.
    */
-  readAhead(connection: Connection, proceed: () => void): void {
+  readAhead(connection: Connection, proceed: (isAwaited: boolean) => void): void {
     connection.isReadingAhead = true;
     if (connection.frames.size < queuedFramesMax(connection)) connection.resume(PAUSED_FOR_QUEUE);
-    const end = (): void => {
+    const untilMs = this.nowMs() + READ_AHEAD_MS_MAX;
+    const read = (): void => {
+      const startMs = this.nowMs();
+      // A busy shard may not have read the socket again when the timer fires. Deferring lets it read first.
+      this.#clock.schedule(READ_AHEAD_MS, () => this.#clock.defer(() => judge(startMs)));
+    };
+    const judge = (startMs: number): void => {
+      const isGone = !connection.isOpen || connection.hasEnded;
+      const wasRead = connection.wasReadSince(startMs);
+      if (!isGone && !wasRead && !this.#isStopping && this.nowMs() < untilMs) return read();
       connection.isReadingAhead = false;
       if (connection.isOpen) this.limitQueue(connection);
-      proceed();
+      proceed(wasRead && !isGone);
     };
-    // A busy shard may not have read the socket again when the timer fires. Deferring lets it read first.
-    this.#clock.schedule(READ_AHEAD_MS, () => this.#clock.defer(end));
+    read();
   }
 
   /** Called after a frame has left the queue. Resumes reading if the queue is short enough. */
@@ -522,6 +531,7 @@ const QUEUED_FRAMES_MAX = 64;
 const STRANGER_FRAMES_MAX = 2;
 const READ_AHEAD_FRAMES_MAX = 10_000;
 const READ_AHEAD_MS = 50;
+const READ_AHEAD_MS_MAX = 5000;
 /** A part of the processor's L2 cache, so that received data is written to the log while still in the cache. */
 const RECEIVED_BYTES_A_TURN = 1024 * 1024;
 /** Kept free, because the kernel still delivers data until reading has stopped on all connections. */

@@ -1,5 +1,7 @@
 import { youngSet } from '../../base/short_lived.ts';
+import type { ClientIdentity } from '../../calls/call_header.ts';
 import { executorOf, type Executor } from '../../calls/executor.ts';
+import { NewestArrivals } from '../../calls/newest_arrivals.ts';
 import { Call } from '../../calls/table.ts';
 import type { Marker } from '../../log/transaction_marker.ts';
 import type { AppendSink } from '../../partition/append_queue.ts';
@@ -72,6 +74,8 @@ export class MarkerWrites {
   /** Number of markers without an outcome, by slot and in all. */
   readonly #backlogs = new Map<number, number>();
   #backlog = 0;
+  /** Of the markers of the old protocol, by slot and producer id. */
+  readonly #arrivals = new NewestArrivals<string>();
   #isStopping = false;
 
   constructor(options: LinkOptions, write: WriteMarker) {
@@ -81,7 +85,7 @@ export class MarkerWrites {
 
   executor(): Executor {
     return executorOf(Call.WriteTxnMarkers, (request, answer, _fail, call) =>
-      this.#execute(request, this.#isStopping ? 0 : trackOfSender(call.client!.clientId), answer),
+      this.#execute(request, call.client!, answer),
     );
   }
 
@@ -103,7 +107,12 @@ export class MarkerWrites {
     for (const calls of this.#waiting.slice(1)) answerUntil(calls, Infinity);
   }
 
-  #execute(request: WriteTxnMarkersRequest, track: number, answer: (response: WriteTxnMarkersResponse) => void): void {
+  #execute(
+    request: WriteTxnMarkersRequest,
+    sender: ClientIdentity,
+    answer: (response: WriteTxnMarkersResponse) => void,
+  ): void {
+    const track = this.#isStopping ? 0 : trackOfSender(sender.clientId);
     const calls = (this.#waiting[track] = youngSet(this.#waiting[track]!));
     const untilMs = this.#options.ports.clock.monotonicMs() + MARKER_WAITS[track]!.waitMs;
     // Empties the list, or a single marker that still waits would keep all results in memory.
@@ -127,6 +136,7 @@ export class MarkerWrites {
         const partitions = partitionIndexes.map((partition) => {
           const place = new MarkerPlace(topic?.slotOf(partition) ?? -1, name, partition, settled);
           if (place.slot < 0 || this.#isBackedUp(place.slot)) return place;
+          if (this.#isOvertaken(place.slot, marker, sender)) return place;
           missing++;
           this.written++;
           this.#addBacklog(place.slot, 1);
@@ -138,6 +148,15 @@ export class MarkerWrites {
       return { producerId, topics };
     });
     settleOne();
+  }
+
+  /**
+   * Returns whether a repeat of the marker has come first, through another shard. The producer may then have begun its next
+   * transaction, which has the same epoch in the old protocol. A sender that still waits sends the marker again.
+   */
+  #isOvertaken(slot: number, { producerId, transactionVersion }: Marker, { arrivalMs }: ClientIdentity): boolean {
+    if (transactionVersion >= 2 || arrivalMs === undefined) return false;
+    return this.#arrivals.note(`${slot} ${producerId}`, arrivalMs) > 0;
   }
 
   #isBackedUp(slot: number): boolean {

@@ -8,11 +8,17 @@ import { ANONYMOUS } from '../../../src/security/session.ts';
 import { HERE, LinkedShard } from './linked_shard.ts';
 
 /** Returns a list that gets the names of the errors when the call is answered. */
-function write(shard: LinkedShard, clientId: string, partitionIndexes: readonly number[]): string[] {
+function write(
+  shard: LinkedShard,
+  clientId: string,
+  partitionIndexes: readonly number[],
+  arrivalMs = 0,
+  producerId = 7n,
+): string[] {
   const errors: string[] = [];
-  const client = { principal: ANONYMOUS, isByToken: false, clientId, address: '', listener: 0 };
+  const client = { principal: ANONYMOUS, isByToken: false, clientId, address: '', listener: 0, arrivalMs };
   const topics = [{ name: 't', partitionIndexes }];
-  const markers = [{ producerId: 7n, producerEpoch: 0, transactionResult: false, coordinatorEpoch: 0, topics }];
+  const markers = [{ producerId, producerEpoch: 0, transactionResult: false, coordinatorEpoch: 0, topics }];
   askWith(shard.calls, 1, clientCall(Call.WriteTxnMarkers, client, { apiVersion: 2 }), { markers }, (answer) => {
     for (const { errorCode } of answer!.markers[0]!.topics[0]!.partitions) errors.push(errorName(errorCode));
   });
@@ -66,4 +72,14 @@ test('a partition whose followers are stuck takes only so many markers, and othe
   shard.writes[0]!.settle(0);
   shard.outcomeOf = () => 0;
   assert.deepEqual(write(shard, 'tool', [0]), ['NONE']);
+});
+
+test('a marker is refused behind its repeat, however soon that came, but not behind other markers (I7)', () => {
+  const shard = new LinkedShard();
+  shard.topic('t', [HERE, HERE]);
+  shard.outcomeOf = () => 0;
+  assert.deepEqual(write(shard, 'broker-1-txn-marker-sender-again', [0], 1001), ['NONE']);
+  assert.deepEqual(write(shard, 'broker-1-txn-marker-sender-first', [0, 1], 1000), ['REQUEST_TIMED_OUT', 'NONE']);
+  assert.deepEqual(write(shard, 'broker-1-txn-marker-sender-first', [0], 1000, 8n), ['NONE']);
+  assert.equal(shard.writes.length, 3);
 });

@@ -83,6 +83,20 @@ for (const givesUp of [true, false]) {
     assert.equal(scenario.leader(TOPIC) !== undefined, givesUp);
   });
 
+  test(`a deletion that waited for control twice is ${givesUp ? 'dropped if its client gave up' : 'executed if it is awaited'}`, () => {
+    using scenario = new TransactionScenario({ replicas: [[3]] });
+    const [connection] = connect(scenario, 1);
+    const control = scenario.node(COORDINATOR).process!.threads[0]!;
+    control.stall(2400);
+    connection!.send(DELETION.call, DELETION.body, ignore, ignore);
+    scenario.world.runFor(2425);
+    control.stall(2400);
+    scenario.world.runFor(1000);
+    if (givesUp) connection!.close();
+    scenario.world.runFor(4000);
+    assert.equal(scenario.leader(TOPIC) !== undefined, givesUp);
+  });
+
   test(`an abort behind a slow request is ${givesUp ? 'dropped if its client gave up' : 'executed if it is awaited'} (I7)`, () => {
     using scenario = new TransactionScenario();
     const producer = scenario.init('teller', 1);
