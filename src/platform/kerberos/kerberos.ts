@@ -204,10 +204,22 @@ async function acquireTickets(client: KerberosClient, credential: Out<Handle>): 
     }
   }
   // The tickets stay in memory, where the next login of this thread finds them.
-  const ccache = `MEMORY:millrace ${threadId} ${countClockJumps()} ${principal} ${keytab}`;
+  const owner = `${threadId} ${principal} ${keytab}`;
+  const ccache = `MEMORY:millrace ${countClockJumps()} ${owner}`;
   const keys = keytab ?? process.env['KRB5_KTNAME'] ?? '/etc/krb5.keytab';
-  await acquire(principal, GSS_C_INITIATE, { client_keytab: keys, ccache }, credential);
+  try {
+    await acquire(principal, GSS_C_INITIATE, { client_keytab: keys, ccache }, credential);
+    filledCaches.set(owner, ccache);
+  } catch (error) {
+    const former = filledCaches.get(owner) ?? ccache;
+    if (former === ccache || !failureOf(error).why.includes('Cannot contact any KDC')) throw error;
+    // The tickets from before the clock has jumped may still be valid.
+    await acquire(principal, GSS_C_INITIATE, { client_keytab: keys, ccache: former }, credential);
+  }
 }
+
+/** The cache that last had tickets, for each principal and keytab. */
+const filledCaches = new Map<string, string>();
 
 const CLOCK_JUMP_MS_MIN = 60_000;
 let clockOriginMs = Date.now() - performance.now();

@@ -1,9 +1,11 @@
 /** Both sides of GSSAPI, with the system's library and a real KDC. */
 import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';
 import { KerberosFailure } from '../../../../src/port/kerberos.ts';
 import { checkGssapi, gssapiClient, gssapiServer } from '../../../../src/security/sasl/gssapi/gssapi.ts';
 import type { ClientExchange, ServerExchange } from '../../../../src/security/sasl/mechanism.ts';
+import { freePort } from '../../../processes/kafka_process.ts';
 import { clientStep, logIn, mechanism, serverStep, Thread } from '../exchanges.ts';
 import { Kdc, REALM, skipKdc } from './kdc.ts';
 
@@ -13,7 +15,7 @@ describe('GSSAPI', { skip: skipKdc }, () => {
   let kdc: Kdc;
 
   before(async () => {
-    kdc = await Kdc.start('kafka/localhost', 'other/localhost', 'alice', 'bob/admin', 'carol', 'dave', 'erin');
+    kdc = await Kdc.start('kafka/localhost', 'other/localhost', 'alice', 'bob/admin', 'carol', 'dave', 'erin', 'frank');
     Object.assign(process.env, kdc.environment);
   });
   after(async () => {
@@ -73,6 +75,19 @@ describe('GSSAPI', { skip: skipKdc }, () => {
     const { now } = Date;
     t.mock.method(Date, 'now', () => now() - 3_600_000);
     assert.match(await logInAsErin(), /^client: .*revoked/);
+  });
+
+  test('a client goes on with its tickets if the clock jumps while the KDC is down', async (t) => {
+    const logInAsFrank = (): Promise<string> => logIn(client(kdc.options('frank')), server());
+    assert.equal(await logInAsFrank(), 'User:frank');
+    const withoutKdc = `${kdc.environment.KRB5_CONFIG}.down`;
+    const text = readFileSync(kdc.environment.KRB5_CONFIG, 'utf8');
+    writeFileSync(withoutKdc, text.replace(/127\.0\.0\.1:\d+/g, `127.0.0.1:${await freePort()}`));
+    process.env['KRB5_CONFIG'] = withoutKdc;
+    t.after(() => Object.assign(process.env, kdc.environment));
+    const { now } = Date;
+    t.mock.method(Date, 'now', () => now() + 120_000);
+    assert.equal(await logInAsFrank(), 'User:frank');
   });
 
   test('a ticket that is replayed is refused', async () => {
