@@ -75,7 +75,7 @@ export class CertificateKeeper {
     for (;;) {
       const problem = await this.#renew();
       if (problem === null) {
-        return this.#leftMs > JOINING_CERTIFICATE_MS ? this.#renewAfterDay() : this.#renewIn(RETRY_MS, 0);
+        return this.#mayRest ? this.#renewAfterDay() : this.#renewIn(RETRY_MS, 0);
       }
       // A controller may not know a new token yet, so the first refusal is not the last word.
       const isOver = this.authority !== null || (problem.isRefusal && ++refusals >= attemptsMax && !keepsTrying);
@@ -103,7 +103,7 @@ export class CertificateKeeper {
   #renewIn(delayMs: number, failures: number): null {
     const attempt = async (): Promise<void> => {
       const problem = await this.#renew();
-      if (problem === null && this.#leftMs > JOINING_CERTIFICATE_MS) return void this.#renewAfterDay();
+      if (problem === null && this.#mayRest) return void this.#renewAfterDay();
       // The first attempts fail while the node joins or the cluster starts. After them, this warns once an hour.
       if (problem !== null && failures % 60 === 10) {
         const fields = { why: problem.why, hoursLeft: Math.max(0, Math.floor(this.#leftMs / 3_600_000)) };
@@ -152,6 +152,12 @@ export class CertificateKeeper {
     }
     const texts = [...reasons].map(([why, at]) => `${at.length > 1 ? 'each of ' : ''}${at.join(', ')} ${why}`);
     return { why: questions.length === 0 ? NO_MEANS : texts.join('; '), isRefusal };
+  }
+
+  /** False with the short certificate of a token, and with one that is not valid yet because the clock of its issuer is ahead. */
+  get #mayRest(): boolean {
+    const leftMs = this.#leftMs;
+    return leftMs > JOINING_CERTIFICATE_MS && leftMs <= CERTIFICATE_MS + DAY_MS;
   }
 
   /** How long the present certificate is still valid. */

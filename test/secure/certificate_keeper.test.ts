@@ -103,6 +103,19 @@ test('a node that has started with a wrong clock has valid certificates once the
   }
 });
 
+test('a node soon renews a certificate that is not valid yet', async (t) => {
+  const { files, delays, moveClock, start } = setUp(t, `millrace.seeds=127.0.0.1:9093\n${SECRET}`);
+  const prototype = Object.getPrototypeOf(files) as typeof files;
+  const write = t.mock.method(prototype, 'write', (credentials: Parameters<typeof files.write>[0]) => {
+    write.mock.restore();
+    // As if the clock of the issuer had been ahead.
+    moveClock(-30 * DAY_MS);
+    return files.write(credentials);
+  });
+  await start();
+  deepEqual(delays, [1000]);
+});
+
 test('a start with another secret warns, unless the secret is changed in three rounds', async (t) => {
   const { start, warnings } = setUp(t, 'millrace.seeds=127.0.0.1:9093');
   const [old, next] = ['9f86d081884c7d659a2feaa0c55ad015', '2c26b46b68ffc68ff99b453c1d304134'];
