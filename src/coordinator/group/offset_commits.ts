@@ -77,7 +77,7 @@ export class OffsetCommits {
       : ErrorCode.INVALID_GROUP_ID;
     if (rejection !== ErrorCode.NONE) return answerWith(rejection);
     const wallMs = clock.wallMs();
-    const toWrite = this.#recordsOf(request, partitions, wallMs, expiryTimeOf(request, wallMs), false);
+    const toWrite = this.#recordsOf(request, client, partitions, wallMs, expiryTimeOf(request, wallMs), false);
     if (typeof toWrite === 'number') return answerWith(toWrite);
     // A commit can create a group that has offsets but no members.
     groups.ensure(groupId, wallMs);
@@ -121,7 +121,7 @@ export class OffsetCommits {
     const rejection = this.#rejectionOfMember(request, partitions, client, true);
     if (rejection !== ErrorCode.NONE) return answerWith(rejection);
     const wallMs = clock.wallMs();
-    const toWrite = this.#recordsOf(request, partitions, wallMs, -1, true);
+    const toWrite = this.#recordsOf(request, client, partitions, wallMs, -1, true);
     if (typeof toWrite === 'number') return answerWith(toWrite);
     const producer = { id: request.producerId, epoch: request.producerEpoch, guard };
     records.writeInTransaction(producer, toWrite, this.#counting(toWrite.length, answerWith));
@@ -150,17 +150,19 @@ export class OffsetCommits {
   /** Sets the errors of the partitions that get no record. If none gets one, returns the error of the request, or NONE. */
   #recordsOf(
     request: CommitRequest,
+    client: Client,
     { topics, codes }: Partitions,
     commitTimeMs: number,
     expiryTimeMs: number,
     isTransactional: boolean,
   ): readonly OffsetRecord[] | ErrorCode {
-    const { account, metadataCharactersMax } = this.#options;
+    const { account, metadataCharactersMax, rejections } = this.#options;
     const { groupId } = request;
     const toWrite: OffsetRecord[] = [];
     let space = account.spaceForOffsets;
     let reserve = account.reserveForTransactions;
     let isOverBudget = false;
+    let hasLongMetadata = false;
     for (const [index, { partitions }] of request.topics.entries()) {
       const ofTopic = codes[index]!;
       for (const [at, partition] of partitions.entries()) {
@@ -168,6 +170,7 @@ export class OffsetCommits {
         const metadata = partition.committedMetadata ?? '';
         if (metadata.length > metadataCharactersMax || !fitsInRecord(metadata)) {
           ofTopic[at] = ErrorCode.OFFSET_METADATA_TOO_LARGE;
+          hasLongMetadata = true;
           continue;
         }
         const { name, id: topicId } = topics[index]!;
@@ -191,6 +194,9 @@ export class OffsetCommits {
       }
     }
     if (isOverBudget) account.rejected(groupId);
+    if (hasLongMetadata) {
+      rejections.rejected(groupId, client, 'offsets were refused: their metadata exceeds offset.metadata.max.bytes');
+    }
     if (toWrite.length === 0) return ErrorCode.NONE;
     const distinct = toWrite.length > FEW ? lastOfEach(toWrite) : toWrite;
     // Each record repeats the id of the group, which the request has only once.

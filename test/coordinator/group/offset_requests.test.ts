@@ -46,6 +46,7 @@ test('metadata longer than offset.metadata.max.bytes is refused', () => {
   const groups = new GroupMachine({ metadataCharactersMax: 10 });
   deepEqual(codesOf(groups.commit({ 0: 6 }, { metadata: 'm'.repeat(11) })), [ErrorCode.OFFSET_METADATA_TOO_LARGE]);
   deepEqual(groups.list(), []);
+  equal(groups.lines.filter(({ message }) => message.includes('offset.metadata.max.bytes')).length, 1);
   deepEqual(codesOf(groups.commit({ 0: 5 }, { metadata: 'm'.repeat(10) })), [0]);
   deepEqual(codesOf(groups.commit({ 0: 6 }, { metadata: 'm'.repeat(11) })), [ErrorCode.OFFSET_METADATA_TOO_LARGE]);
   deepEqual(groups.fetched(), { [`${TOPIC}-0`]: 5 });

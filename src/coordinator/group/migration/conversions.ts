@@ -82,8 +82,9 @@ export class Conversions {
     if (unavailability !== null) return unavailability;
     if (group?.isBeingDeleted === true) return rejection(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
     if (group?.type === type) return group as GroupOfType[Type];
-    // The group may have been removed after the member's session ended. GROUP_ID_NOT_FOUND would stop its client for good.
-    if (!isJoining && group === undefined) return UNKNOWN_MEMBER;
+    // The group may have been removed, and then reset, after the member's session ended. GROUP_ID_NOT_FOUND would stop its
+    // client for good.
+    if (!isJoining && (group === undefined || (group.type === 'classic' && group.isEmpty))) return UNKNOWN_MEMBER;
     if (!isJoining && type === 'consumer' && group?.type === 'classic') {
       return rejectionAfterDowngrade(group, instanceId);
     }

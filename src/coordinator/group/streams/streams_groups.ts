@@ -370,6 +370,7 @@ function assignmentConfigs({ standbyReplicas, rackAwareTags }: StreamsSettings):
   return configs;
 }
 
+/** No load is in progress. But after this error, the client soon repeats its heartbeat with all fields. */
 const TASKS_NEEDED = rejection(
   ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
   'Repeat the heartbeat with the tasks of the member.',

@@ -64,7 +64,7 @@ suite('an empty group', () => {
     equal(streamsHeartbeat(groups, 0), GROUP_ID_NOT_FOUND);
     groups.leave(memberId);
     equal(new Modern(groups).heartbeat(3).answer!.errorCode, ErrorCode.UNKNOWN_MEMBER_ID);
-    equal(streamsHeartbeat(groups, 3), GROUP_ID_NOT_FOUND);
+    equal(streamsHeartbeat(groups, 3), ErrorCode.UNKNOWN_MEMBER_ID);
     expectType('classic');
     equal(streamsHeartbeat(groups, 0), 0);
     equal(groups.join().answer!.errorCode, ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
