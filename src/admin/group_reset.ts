@@ -16,7 +16,7 @@ export async function planReset(cluster: ClusterClient, { id, to, topics }: Rese
   const own = await committedOffsets(cluster, id);
   const source = sourceId === id ? own : await committedOffsets(cluster, sourceId);
   // A partition that is left without an offset follows `auto.offset.reset`, which would skip the records of a replay.
-  const takesWholeTopics = source.length > 0 && ['earliest', 'latest', 'time'].includes(to.kind);
+  const takesWholeTopics = source.length > 0 && to.kind !== 'shift' && to.kind !== 'group';
   const choices = topics ?? (takesWholeTopics ? source.map(({ topic }) => ({ topic })) : undefined);
   const partitions = choices === undefined ? source : await partitionsOfChoices(cluster, choices);
   if (partitions.length === 0) {

@@ -87,13 +87,17 @@ export async function abortTransaction(cluster: ClusterClient, open: Transaction
     if (now.transactionState === 'CompleteAbort') return;
     if (now.transactionState !== 'Ongoing' || !(await requestAbort(cluster, nodeId, open, version))) throw unfinished;
   });
+  const failing = (rest: string) => (error: unknown) => {
+    if (!(error instanceof AdminError)) throw error;
+    throw new AdminError(error.kind, `the transaction of ${id} is aborted${rest}: ${error.message}`, error.errorCode);
+  };
   // A producer can recover from the abort alone (KIP-360).
   await changeAtCoordinator(cluster, 'transaction', id, async (nodeId) => {
     const response = await fence(cluster, nodeId, open);
     if (response.errorCode === ErrorCode.CONCURRENT_TRANSACTIONS) throw unfinished;
-    accepted(response, `the transaction of ${id} is aborted, but its producer is not fenced`);
-  });
-  return describeTransaction(cluster, id);
+    accepted(response, id);
+  }).catch(failing(', but its producer may not be fenced'));
+  return describeTransaction(cluster, id).catch(failing(' and its producer fenced, but its state cannot be shown'));
 }
 
 /**

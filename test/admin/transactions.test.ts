@@ -55,6 +55,10 @@ test('a transaction that is committed just before its abort is not called aborte
   await rejects(abort(1, 1, 'Ongoing 1', 'Empty -1'), /may be committed/);
 });
 
+test('a failure after an abort does not hide it', async () => {
+  await rejects(abort(2, 1, 'Ongoing 1', 'CompleteAbort 1', 'gone'), /is aborted and its producer fenced/);
+});
+
 test('an abort whose coordinator has gone is in doubt', async () => {
   await rejects(abort(2, 1, 'Ongoing 1', 'gone'), /may still take effect/);
 });

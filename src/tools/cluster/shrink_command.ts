@@ -60,7 +60,7 @@ interface Problem {
   readonly isFinal: boolean;
 }
 
-/** Tells all nodes at once, so that none gets the partitions of another. Adds those that agree to `toldNodeIds`. */
+/** Tells all nodes at once, so that none gets the partitions of another. Adds those that may have agreed to `toldNodeIds`. */
 async function tellToLeave(
   settings: ClientSettings,
   { untold, stayingBrokers }: ShrinkPlan,
@@ -80,8 +80,10 @@ async function tellToLeave(
       isFinal = !(response instanceof NoResponse) && REFUSALS.includes(response.errorCode);
       return response;
     });
+    // A request that has timed out may have taken effect.
+    if (isFinal) toldNodeIds.delete(nodeId);
+    else toldNodeIds.add(nodeId);
     if (typeof outcome === 'string') return { why: outcome, isFinal };
-    toldNodeIds.add(nodeId);
   }
   return null;
 }

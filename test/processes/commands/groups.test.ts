@@ -116,10 +116,12 @@ describe('groups and transactions', { timeout: 2 * hangLimitMs }, () => {
   });
 
   test('a replay covers the partitions in which the group has not committed', async () => {
-    await commit('partial', 'orders', 2n);
-    await user.expect('group reset partial --to-earliest --yes');
-    equal(await offsetsOf('partial'), '0,0');
-    await user.expect('group delete partial --yes');
+    for (const start of ['--to-earliest', '--to-offset 0']) {
+      await commit('partial', 'orders', 2n);
+      await user.expect(`group reset partial ${start} --yes`);
+      equal(await offsetsOf('partial'), '0,0');
+      await user.expect('group delete partial --yes');
+    }
   });
 
   test('a reset that is dry, unconfirmed or wrong changes nothing', async () => {

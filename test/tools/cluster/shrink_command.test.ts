@@ -69,3 +69,13 @@ test('a refusal after an election cancels the leave that began before it', async
   equal(exitCode, 2);
   match(printed, /Node 1 leaves all the same/);
 });
+
+test('a refusal cancels a leave that has timed out and yet begun', async () => {
+  const nodes = threeNodes();
+  const errorCodes = [ErrorCode.REQUEST_TIMED_OUT, ErrorCode.INVALID_REQUEST];
+  const { printed } = await shrink(nodes, () => {
+    Object.assign(nodes[1]!, { state: MemberState.LEAVING });
+    return errorCodes.shift() ?? ErrorCode.INVALID_REQUEST;
+  });
+  match(printed, /Node 1 leaves all the same/);
+});
