@@ -116,7 +116,7 @@ export class ScramAccounts {
 
 const NOT_LOADED = 'the users are not loaded yet, so this node accepts only the user as whom it logs in itself';
 const NO_USERS =
-  'the cluster has no user for this mechanism; create one with millrace user create on a listener without SCRAM, or ' +
+  'the cluster has no SCRAM user; create one with millrace user create on a listener without SCRAM, or ' +
   'for a new cluster with millrace format --add-scram';
 /** Kafka's tools write salts in these characters. */
 const BASE_36 = '0123456789abcdefghijklmnopqrstuvwxyz';

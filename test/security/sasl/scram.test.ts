@@ -60,7 +60,7 @@ test('the log says how to create the first user if there is none', () => {
   assert.match(converse(client('alice', 'secret'), withOtherUsers()), /^the user does not exist, or not for this/);
   const empty = new LoginBench();
   const withoutUsers = serverExchanges(mechanism(SHA_256, {}), empty.tools);
-  assert.match(converse(client('alice', 'secret'), withoutUsers()), /no user for this mechanism.*--add-scram/);
+  assert.match(converse(client('alice', 'secret'), withoutUsers()), /no SCRAM user.*--add-scram/);
 });
 
 test('a real PBKDF2 gives the keys of the example in RFC 7677', () => {
