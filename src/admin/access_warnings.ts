@@ -1,3 +1,4 @@
+import { hasLostCharacters } from '../config/value.ts';
 import type { Acl } from './shapes/acls.ts';
 import type { QuotaEntity } from './shapes/quotas.ts';
 
@@ -24,7 +25,7 @@ export function aclWarnings({ principal, operation, resourceType, resourceName, 
   } else if (/[^\\], +[A-Z]+ ?=|^User:[A-Z]+ =/.test(principal)) {
     warnings.push(`"${principal}" matches no certificate; leave out the spaces around , and =, as in CN=a,O=b`);
   }
-  for (const name of [principal, resourceName].filter((one) => one.includes('\ufffd'))) {
+  for (const name of [principal, resourceName].filter(hasLostCharacters)) {
     warnings.push(`"${name}" was not entered in UTF-8, and has lost a character; enter it again`);
   }
   if (resourceType === 'user' && !/^User:|^\*$/.test(resourceName)) {

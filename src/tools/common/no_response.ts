@@ -29,7 +29,7 @@ export function noResponseOf({ failure, why, cause }: PeerFailure, apiName: stri
   if (cause === 'tls-alert') return new NoResponse('needs TLS: set security.protocol in the file of --command-config');
   if (cause === 'unsecured') {
     return new NoResponse(
-      `cannot be used with the settings of --command-config: ${why}`,
+      `cannot be used with the settings of --command-config or -X: ${why}`,
       false,
       `gives no secure connection: ${why}`,
     );

@@ -115,7 +115,8 @@ function conversionOf(head: Buffer<ArrayBuffer>): [Conversion, Buffer<ArrayBuffe
     try {
       const text = decoder.decode(chunk, { stream: !isLast });
       tail = (tail + text.slice(-3)).slice(-3);
-      if (!isLast || !APPENDED_LINE.test(tail)) return Buffer.from(text);
+      const isMixed = text.includes(ASCII_LINE_BREAK) || (isLast && APPENDED_LINE.test(tail));
+      if (!isMixed) return Buffer.from(text);
     } catch {
       // These bytes are no UTF-16 at all.
     }
@@ -126,6 +127,8 @@ function conversionOf(head: Buffer<ArrayBuffer>): [Conversion, Buffer<ArrayBuffe
 
 /** The end of a line in ASCII, read as UTF-16LE. Windows' tools append such lines to the files that PowerShell writes. */
 const APPENDED_LINE = /[\u2020-\u7e7e]{2}[\u0a0d\u0a20-\u0a7e]$/;
+/** CR and LF in ASCII, read in the same way. Unicode has no such character, so it counts anywhere in the input. */
+const ASCII_LINE_BREAK = '\u0a0d';
 const ADVICE = 'save text as UTF-8, and send binary data with --whole or --delimiter';
 const LINE_BYTES_MAX = 64 * 1024 * 1024;
 const MARK_BYTES_MAX = 4;

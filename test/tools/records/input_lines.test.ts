@@ -51,5 +51,11 @@ test('a byte order mark decides the encoding, even if it comes byte by byte', as
     const mixed = Buffer.concat([Buffer.from('\ufefffirst\r\n', 'utf16le'), Buffer.from(appended)]);
     await rejects(converted(mixed), /begins as UTF-16/);
   }
+  const inTheMiddle = [
+    Buffer.from('\ufefffirst\r\n', 'utf16le'),
+    Buffer.from('second\r\n'),
+    Buffer.from('third', 'utf16le'),
+  ];
+  await rejects(converted(Buffer.concat(inTheMiddle)), /begins as UTF-16/);
   await rejects(converted(Buffer.from('fffe000061000000', 'hex')), /UTF-32/);
 });

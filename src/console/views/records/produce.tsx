@@ -49,7 +49,7 @@ function recordOf(form: typeof BLANK): Omit<NewRecord, 'topic'> {
 /** One line of text needs only options. A JSON line can say everything else. */
 function commandOf(form: typeof BLANK): Pick<CommandLine, 'input' | 'options'> {
   const { key, value, keyForm, valueForm } = form;
-  if (keyForm === 'text' && valueForm === 'text' && !/\p{C}/u.test(key + value)) {
+  if (keyForm === 'text' && valueForm === 'text' && !/[\p{C}\ufffd]/u.test(key + value)) {
     return {
       input: value,
       options: { key: key || undefined, header: linesOf(form.headers), partition: numberIn(form.partition) },
