@@ -166,7 +166,9 @@ class DevSession {
       });
       return;
     }
-    createInterface({ input }).on('line', (line) => {
+    // `nohup` leaves an input that cannot be read. The cluster then runs without commands.
+    const lines = createInterface({ input }).on('error', () => {});
+    lines.on('line', (line) => {
       if (line.trim() === '') return;
       const command = commandOfLine(line, count);
       if (typeof command === 'string') this.#text.print([command]);

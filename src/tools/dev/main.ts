@@ -2,7 +2,7 @@ import { isatty } from 'node:tty';
 import { onShellKilled } from '../../platform/parent_shell.ts';
 import { programVersion } from '../../platform/program_files.ts';
 import type { Commands } from '../common/entry.ts';
-import { onFirstSignal } from '../common/interruption.ts';
+import { ENDING_SIGNALS, onFirstSignal } from '../common/interruption.ts';
 import type { Output } from '../common/output.ts';
 import { createLocalMachine } from '../local-cluster/local_machine.ts';
 import { addDevOptions, devRequestOf, type DevRequest, type ParsedDevOptions } from './dev_arguments.ts';
@@ -28,7 +28,7 @@ function devHere(request: DevRequest, output: Output): Promise<number> {
     input: process.stdin,
     terminal: canDraw ? { hasColours: !process.env['NO_COLOR'] } : null,
     onStop: (stop) => {
-      onFirstSignal(['SIGINT', 'SIGTERM', 'SIGHUP'], stop);
+      onFirstSignal(ENDING_SIGNALS, stop);
       onShellKilled(stop);
     },
   });

@@ -1,4 +1,4 @@
-import { equal, match } from 'node:assert/strict';
+import { deepEqual, equal, match } from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
@@ -40,4 +40,31 @@ test('without a terminal, the command prints changes and reads commands', { time
   await line(/stopping/);
   equal((await exited)[0], 0);
   equal(existsSync(directory), false);
+});
+
+test('under nohup, the cluster outlasts an unreadable input and a hang-up', { timeout: hangLimitMs }, async () => {
+  const dev = [process.execPath, join(root, 'src/main.ts'), 'dev', '--port', '0', '--nodes', '1'];
+  // nohup opens standard input for writing if it was a terminal.
+  const child = spawn('sh', ['-c', 'exec "$@" 0>/dev/null', 'sh', ...dev]);
+  using _cleanup = { [Symbol.dispose]: () => child.kill('SIGKILL') };
+  const exited = once(child, 'exit');
+  let node = '';
+  let hasTopic = false;
+  for await (const line of createInterface({ input: child.stdout })) {
+    node ||= /http:\S+/.exec(line)?.[0] ?? '';
+    if (line.includes('leads the metadata quorum')) {
+      child.kill('SIGHUP');
+      const create = await fetch(new URL('/api/v1/topics', node), {
+        method: 'POST',
+        headers: { 'content-type': 'application/json' },
+        body: '{"name":"kept"}',
+      });
+      equal(create.status, 200);
+    }
+    if (line.includes('leads 1 partition')) {
+      hasTopic = true;
+      child.kill('SIGTERM');
+    }
+  }
+  deepEqual([hasTopic, await exited], [true, [0, null]]);
 });
