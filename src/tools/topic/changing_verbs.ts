@@ -3,6 +3,7 @@ import { AdminError, orFailure } from '../../admin/admin_error.ts';
 import type { ClusterClient } from '../../admin/cluster_client.ts';
 import { checkedName } from '../../admin/partitions.ts';
 import type { CreatedTopic } from '../../admin/shapes/topics.ts';
+import { SKIPS_IN_NEW_PARTITIONS } from '../../admin/topic_words.ts';
 import { addPartitions, createTopic } from '../../admin/topics.ts';
 import { countText } from '../../base/figures.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
@@ -114,7 +115,7 @@ export function addPartitionsVerb(noun: Command, context: CommandContext): void 
         const checked = await addPartitions(cluster, { topic, count, dryRun: true });
         if (options.dryRun) return { text: `Topic ${topic} would have ${count} partitions.\n`, facts: checked };
         const effect = 'Partitions cannot be removed again, and new records of a key may go to another partition.\n';
-        await confirm(`Give topic ${topic} ${count} partitions?`, effect);
+        await confirm(`Give topic ${topic} ${count} partitions?`, `${effect}${SKIPS_IN_NEW_PARTITIONS}\n`);
         return {
           text: `Topic ${topic} has ${count} partitions now.\n`,
           facts: await addPartitions(cluster, { topic, count }),

@@ -4,6 +4,7 @@ import type { ClusterClient } from '../../admin/cluster_client.ts';
 import { checkedName } from '../../admin/partitions.ts';
 import { deleteRecords, planRecordDeletion } from '../../admin/record_deletion.ts';
 import type { DeletedRecords, RecordDeletion } from '../../admin/shapes/topics.ts';
+import { SKIPS_AFTER_DELETION } from '../../admin/topic_words.ts';
 import { deleteTopic, ordinaryTopics } from '../../admin/topics.ts';
 import { countText } from '../../base/figures.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
@@ -70,8 +71,9 @@ export function addRecordsDelete(noun: Command, context: CommandContext): void {
           partitions: options.partition,
           before: limitOf(options),
         });
-        if (options.dryRun) return { text: deletionText(plan), facts: plan };
-        await confirm(`Delete these records of ${topic} for good?`, deletionText(plan));
+        const note = `${SKIPS_AFTER_DELETION}\n`;
+        if (options.dryRun) return { text: deletionText(plan), facts: plan, note };
+        await confirm(`Delete these records of ${topic} for good?`, deletionText(plan) + note);
         const facts = await deleteRecords(cluster, plan);
         const warnings = errorsOf(facts.partitions);
         return { text: deletionText(facts), facts, warnings, exitCode: warnings.length > 0 ? FAILED : 0 };

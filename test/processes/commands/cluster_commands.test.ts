@@ -76,7 +76,7 @@ describe('commands for topics, brokers and the cluster', { skip: skipOnKafka }, 
     await cli.expect('topic alter orders --set retention.ms=9223372036854775807 --unset segment.ms');
     await cli.until('topic describe orders', /retention.ms +topic +9223372036854775807\n$/);
     await cli.refuses('topic partitions orders --count 2 --yes', /can only grow/);
-    await cli.refuses('topic partitions orders --count 4', /--yes/);
+    await cli.refuses('topic partitions orders --count 4', /auto.offset.reset=latest.*--yes/s);
     await cli.expect('topic partitions orders --count 3 --yes');
     await cli.refuses('topic delete orders', /--yes/);
     await cli.refuses('topic delete orders absent --yes', /absent does not exist/);
@@ -100,7 +100,7 @@ describe('commands for topics, brokers and the cluster', { skip: skipOnKafka }, 
       [1, 2, 3].map((day) => recordBatch(['a', 'b'], Date.UTC(2024, 0, day))),
     );
     await cli.refuses('topic records-delete timed --yes', /exactly one of/);
-    await cli.refuses('topic records-delete timed --all', /to delete.*--yes/s);
+    await cli.refuses('topic records-delete timed --all', /to delete.*auto.offset.reset=latest.*--yes/s);
     await cli.refuses('topic records-delete timed --before-offset 7 --yes', /beyond the end of timed-0, which is 6/);
     await cli.refuses('topic records-delete timed -p 1 --all --yes', /no partition 1/);
     await cli.expect('topic records-delete timed --all --dry-run --yes', /0 +0 +6 +6 +6\n/);

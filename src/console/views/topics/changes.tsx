@@ -3,6 +3,7 @@ import type { VNode } from 'preact';
 
 import { portableMoment } from '../../../admin/moments.ts';
 import type { DeletedRecords, NewTopic, RecordDeletion } from '../../../admin/shapes/topics.ts';
+import { SKIPS_AFTER_DELETION, SKIPS_IN_NEW_PARTITIONS } from '../../../admin/topic_words.ts';
 import { Change, requireAll } from '../../parts/change.tsx';
 import {
   Choice,
@@ -91,6 +92,7 @@ export function AddPartitions({ name, present }: { name: string; present: number
       done={`Topic ${name} has ${form.total} partitions`}
     >
       <p>Partitions cannot be removed again. New records of a key may go to another partition than its old ones.</p>
+      <p>{SKIPS_IN_NEW_PARTITIONS}</p>
       <Field
         label="Partitions in all"
         type="number"
@@ -153,7 +155,7 @@ export function DeleteRecords({ name }: { name: string }): VNode {
       run={({ partitions: plan, topicId }) => ask({ plan }, false, topicId).then(requireAll)}
       done={`Deleted records of ${name}`}
     >
-      <p>Deleted records cannot be brought back.</p>
+      <p>Deleted records cannot be brought back. {SKIPS_AFTER_DELETION}</p>
       <div class="columns">
         <Choice
           label="Records"

@@ -1,0 +1,8 @@
+/** What the commands and the console say before a change that makes consumers skip records. No broker knows their setting. */
+
+export const SKIPS_AFTER_DELETION =
+  'A consumer with auto.offset.reset=latest, the default, also skips the records that stay if its next one is deleted. ' +
+  'Reset its group to the new start first.';
+
+export const SKIPS_IN_NEW_PARTITIONS =
+  'A consumer with auto.offset.reset=latest, the default, skips what the new partitions get before it has noticed them.';
