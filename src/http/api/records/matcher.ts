@@ -14,7 +14,7 @@ export function matcherOf(query: Query): (parts: Parts) => boolean | null {
   const { within, syntax } = query;
   if (query.query === '') return () => true;
   let compiled = compile(query);
-  const decode = isAsciiText(query) ? asLatin1 : asUtf8;
+  const decode = isAsciiText(query) ? asLatin1 : syntax === 'json' ? asJson : asUtf8;
   return (parts) => {
     const searched = {
       key: within === 'all' || within === 'key' ? parts.key : null,
@@ -89,8 +89,11 @@ let context: Context | undefined;
 const CALL = new Script('work()');
 const decoder = new TextDecoder();
 const asUtf8 = (bytes: Uint8Array): string => decoder.decode(bytes);
+/** The serializers of a schema registry put a zero and the id of the schema in front of the JSON. */
+const asJson = (bytes: Uint8Array): string => asUtf8(bytes[0] === 0 ? bytes.subarray(SCHEMA_PREFIX_BYTES) : bytes);
 const asLatin1 = ({ buffer, byteOffset, length }: Uint8Array): string =>
   Buffer.from(buffer, byteOffset, length).toString('latin1');
+const SCHEMA_PREFIX_BYTES = 5;
 const SKIMMED_BYTES = 16 * 1024;
 const RECORD_MS_MAX = 250;
 /** A time limit starts a thread, which would cost more than the search of a small record. */

@@ -38,6 +38,11 @@ test('skimming rules out records, but never the one with the text', () => {
   }
 });
 
+test('a JSON path looks behind the prefix of a schema registry', () => {
+  const value = Buffer.concat([Buffer.from([0, 0, 0, 0xc3, 0xa4]), Buffer.from('{"id":7}')]);
+  equal(matcher('$.id == 7', { syntax: 'json' })({ key: null, value, headers: [] }), true);
+});
+
 test('a JSON path selects and compares, with every digit', () => {
   const json = record('{"id":9223372036854775807,"a b":null,"items":[{"n":1.0},{"n":12,"s":"x"}]}');
   const hits = [
