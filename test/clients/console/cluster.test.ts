@@ -340,6 +340,10 @@ describe('the console of a cluster', { skip }, () => {
         .map((line) => line['value'] ?? line['valueBase64']),
       [json, json, '/'.repeat(4000)],
     );
+    // The topic seems to have been created again, with another record at the offset of the long one.
+    await ui.page.route(/\/record\?/, (route) => route.fulfill({ json: { timestampMs: 1 } }), { times: 1 });
+    await ui.press('Export');
+    await ui.see('offset 2 of partition 0 has another record now');
   });
 
   test('the next page of records gets the focus', async () => {

@@ -76,6 +76,10 @@ export async function exportRecords(topic: string, records: readonly TopicRecord
   for (const record of records.toSorted((one, other) => one.partition - other.partition || one.offset - other.offset)) {
     const { partition, offset, isCut } = record;
     const whole = isCut ? await get<TopicRecord>(`${topicPath(topic)}/record`, { partition, offset }) : record;
+    // The topic may have been created again since the list was read.
+    if (whole.timestampMs !== record.timestampMs || whole.sizeBytes !== record.sizeBytes) {
+      throw new Error(`offset ${offset} of partition ${partition} has another record now; press Show first`);
+    }
     lines.push(`${jsonLine(whole)}\n`);
   }
   saveFile(`${topic}.jsonl`, lines);
