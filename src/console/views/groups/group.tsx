@@ -107,7 +107,9 @@ function Offsets({ id, partitions, members }: GroupDetail): VNode {
     },
   ];
   const empty = (
-    <Empty title="No offsets yet">They appear when a member commits. “Reset offsets” sets them beforehand.</Empty>
+    <Empty title="No offsets to show">
+      They appear when a member commits in a topic that you may describe. “Reset offsets” sets them beforehand.
+    </Empty>
   );
   return <LocalList label="offsets" rows={partitions} columns={columns} textOf={({ topic }) => topic} empty={empty} />;
 }
@@ -162,8 +164,8 @@ function DeleteGroup({ id }: { id: string }): VNode {
       next={linkTo('groups')}
     >
       <p>
-        This deletes its committed offsets for good. Consumers that join it later start where their{' '}
-        <code>auto.offset.reset</code> says.
+        This deletes its committed offsets for good, also in topics that you may not describe. Consumers that join it
+        later start where their <code>auto.offset.reset</code> says.
       </p>
     </Change>
   );
