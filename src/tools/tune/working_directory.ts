@@ -1,6 +1,7 @@
 import { accessSync, constants, existsSync, mkdtempSync, rmSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { ENDING_SIGNALS } from '../common/interruption.ts';
+
+const endingSignals = ['SIGHUP', 'SIGINT', 'SIGTERM'] as const;
 
 export interface WorkingDirectory {
   readonly path: string;
@@ -30,12 +31,12 @@ export function workingDirectoryFor(dataDirectory: string): WorkingDirectory | s
   };
   process.once('exit', erase);
   // Handle repeated signals, too, so that a second one does not end the process before its brokers.
-  for (const signal of ENDING_SIGNALS) process.on(signal, interrupted);
+  for (const signal of endingSignals) process.on(signal, interrupted);
   return {
     path,
     remove() {
       process.off('exit', erase);
-      for (const signal of ENDING_SIGNALS) process.off(signal, interrupted);
+      for (const signal of endingSignals) process.off(signal, interrupted);
       erase();
     },
   };
