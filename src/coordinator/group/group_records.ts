@@ -1,6 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import type { ByteReader, ByteWriter } from '../../base/bytes.ts';
-import { ZERO_UUID, type Uuid } from '../../base/uuid.ts';
+import { UUID_BYTES, ZERO_UUID, type Uuid } from '../../base/uuid.ts';
 import { Codec, codecOf } from '../../protocol/codec.ts';
 import {
   offsetCommitKey,
@@ -68,7 +68,10 @@ export const RecordNumber = {
 
 /** Versions of values, as Apache Kafka 4.3 writes them. Each value begins with its version as int16. */
 const OFFSET_VALUE_VERSION = 4;
-/** The only version with an expiry time. */
+/**
+ * The only version with an expiry time. It has no field for the topic id, so that follows the value, where other brokers do not
+ * look. Without the id, the next coordinator could take the offset for that of a new topic with the same name.
+ */
 const OFFSET_VALUE_WITH_EXPIRY_VERSION = 1;
 const GROUP_VALUE_VERSION = 3;
 const MALFORMED_GROUP_KEY = 'the key of a group is malformed';
@@ -184,7 +187,9 @@ export function readOffset(value: ByteReader, recentTopicId: Uuid): OffsetFacts 
     readWideOffset(value.reset(view, bytes, position, end), version);
   if (decoded === null) return null;
   const { offset, leaderEpoch, metadata, commitTimestamp, expireTimestamp } = decoded;
-  const topicId = decoded.topicId === recentTopicId ? recentTopicId : decoded.topicId;
+  const isIdBehind = version === OFFSET_VALUE_WITH_EXPIRY_VERSION && value.remaining === UUID_BYTES;
+  const storedId = isIdBehind ? value.uuid() : decoded.topicId;
+  const topicId = storedId === recentTopicId ? recentTopicId : storedId;
   return { offset, leaderEpoch, metadata, commitTimeMs: commitTimestamp, expiryTimeMs: expireTimestamp, topicId };
 }
 
@@ -231,4 +236,5 @@ function writeOffset(writer: ByteWriter, facts: OffsetFacts): void {
     expireTimestamp: facts.expiryTimeMs,
     topicId: version === OFFSET_VALUE_VERSION ? facts.topicId : ZERO_UUID,
   });
+  if (version === OFFSET_VALUE_WITH_EXPIRY_VERSION) writer.uuid(facts.topicId);
 }

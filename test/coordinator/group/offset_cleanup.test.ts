@@ -200,6 +200,18 @@ test('offsets of a topic that was deleted while nobody led the partition are rem
   deepEqual(groups.list().toSorted(), ['old', GROUP].toSorted());
 });
 
+test('a new topic gets no offsets of one that was deleted while nobody led the partition, whatever their retention time', () => {
+  const before = new GroupMachine(config);
+  before.addTopic('payments');
+  const retentionTimeMs = BigInt(DAY_MS);
+  before.commit({ 0: 5 }, { retentionTimeMs }, 4);
+  before.commit({ 0: 9 }, { topic: 'payments', retentionTimeMs }, 4);
+  before.commit({ 1: 9 }, { topic: 'payments' });
+  before.resign();
+  before.addTopic('payments');
+  deepEqual(before.restarted(config).fetched(), offsets);
+});
+
 test('offsets of a topic that is deleted and created again while the partition loads are removed', () => {
   const log = new FakeLog();
   // Transactional commits and old records do not have the id of their topic.
