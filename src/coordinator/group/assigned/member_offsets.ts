@@ -7,8 +7,9 @@ import type { AssignedGroup } from './assigned_group.ts';
  * A commit can cross the heartbeat that raises the member's epoch. So an older epoch is enough for the partitions that the
  * member has held ever since (KIP-1251).
  *
- * A member that is behind its target can lose a partition and keep its epoch, so its transactions are checked too. Its plain commits
- * are not, because many applications commit all that they have ever read.
+ * The present epoch does not prove that the member has a partition. It can lose one and keep its epoch, and a client can join again
+ * while its application works on old records. So transactions are checked in that epoch too. Plain commits are not, because many
+ * applications commit all that they have ever read.
  */
 export function ownershipError(
   group: AssignedGroup,
@@ -21,8 +22,7 @@ export function ownershipError(
   const current = group.currentOf(memberId);
   if (errorCode === ErrorCode.UNKNOWN_MEMBER_ID || epoch > current.epoch) return errorCode;
   const isPresentEpoch = errorCode === ErrorCode.NONE;
-  const isBehind = epoch < group.targetMetadata.assignmentEpoch;
-  if (isPresentEpoch && !(isTransactional && isBehind)) return ErrorCode.NONE;
+  if (isPresentEpoch && !isTransactional) return ErrorCode.NONE;
   for (const [topic, partition] of partitions) {
     if (isPresentEpoch && !group.isSubscribedTo(topic.name)) continue;
     const key = group.keyOf(topic) ?? '';

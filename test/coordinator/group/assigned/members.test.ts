@@ -99,6 +99,16 @@ test('a transaction cannot commit for a partition that the member has given up w
   deepEqual(commit(moved, { topic: 'unsubscribed' }), [NONE]);
 });
 
+test('a member that was removed and has joined again cannot commit a transaction for its former partitions', () => {
+  const groups = new ConsumerMachine();
+  groups.start('a').leave();
+  const [b, a] = [groups.start('b'), groups.start('a')];
+  groups.settle();
+  const commit = (partition: number) =>
+    groups.commitInTransaction({ [partition]: 1 }, { memberId: 'a', generationIdOrMemberEpoch: a.epoch }).read();
+  deepEqual([commit(b.partitions[0]!), commit(a.partitions[0]!)], [[ErrorCode.ILLEGAL_GENERATION], [NONE]]);
+});
+
 test('a static member restarts without a rebalance, even in a full group, once it has said that it is away', () => {
   for (const nextId of ['a', 'successor']) {
     const groups = new ConsumerMachine().configure({ membersMax: 2 });
