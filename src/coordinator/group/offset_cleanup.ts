@@ -178,7 +178,7 @@ export class OffsetCleanup {
     const kept = [...(group.unreadSinceMs ?? [])].filter(([topic]) => unread.has(topic));
     group.unreadSinceMs = kept.length > 0 ? new Map(kept) : null;
     if (partitions === 0) return;
-    log.info('offsets of a group expired: nothing was committed within offsets.retention.minutes', {
+    log.info(EXPIRED, {
       group: group.id,
       topics: [...topics].join(', '),
       partitions,
@@ -252,5 +252,7 @@ function abandonedMs(group: Group, loadedMs: number): number {
  * time such offsets might never expire.
  */
 const SUBSCRIBER_GRACE_MS = 24 * 60 * 60 * 1000;
+const EXPIRED =
+  'offsets of a group expired: nothing was committed within offsets.retention.minutes, or within a retention time that the client has set';
 /** Topics that the line about expired offsets names. */
 const NAMED_TOPICS_MAX = 20;

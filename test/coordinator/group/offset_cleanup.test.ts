@@ -1,4 +1,4 @@
-import { deepEqual, equal } from 'node:assert/strict';
+import { deepEqual, equal, match } from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '../../../src/protocol/errors.ts';
 import { FakeLog } from '../fake_log.ts';
@@ -141,6 +141,7 @@ test('a retention time that the client has chosen replaces the configured one', 
   const next = groups.restarted(config);
   passDays(next, 2);
   deepEqual(next.fetched(), { [`${TOPIC}-1`]: 6 });
+  match(next.lines.at(-1)!.message, /retention time that the client has set/);
   passDays(next, 20);
   deepEqual(next.fetched(), { [`${TOPIC}-1`]: 6 });
 });
