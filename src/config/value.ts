@@ -68,7 +68,7 @@ function parseInteger(key: ConfigKey, text: string): number | InvalidValue {
 }
 
 function parseDouble(key: ConfigKey, text: string): number | InvalidValue {
-  const value = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?$/.test(text) ? Number(text) : NaN;
+  const value = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?$/.test(text) ? Number(text) : NaN;
   const fits = !Number.isNaN(value) && isInRange(key, value);
   return fits ? value : new InvalidValue(numberRequirement('a number', key));
 }

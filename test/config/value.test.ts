@@ -70,3 +70,8 @@ test('no text makes parseConfigValue throw', () => {
     }),
   );
 });
+
+test('a long number that ends badly is refused in linear time', () => {
+  rejection('min.cleanable.dirty.ratio', `${'0'.repeat(1e6)}x`);
+  for (const text of ['.5', '0.', '0.5', '5e-1']) equal(parse('min.cleanable.dirty.ratio', text), Number(text));
+});
