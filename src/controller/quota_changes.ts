@@ -82,7 +82,7 @@ function entityProblem(entity: readonly QuotaEntityPart[]): string | null {
   if (!types.has(IP)) return null;
   if (types.size > 1) return `Invalid quota entity combination: ${ADDRESS_NOT_ALONE}`;
   const host = entity[0]!.entityName;
-  const isValid = host === null || isWellFormedHost(host.replace(/^\[(.+:.+)\]$/, '$1'));
+  const isValid = host === null || isWellFormedHost(host.replace(/^\[(?=.+:[^\]])(.+)\]$/, '$1'));
   return isValid ? null : `The name of an ${IP} entity must be an IP address or a host name.`;
 }
 

@@ -22,6 +22,7 @@ test('an entry with any fault changes nothing, and says why', () => {
     [{ ...change({}, good), entity: [...partsOf({ user: 'a' }), ...partsOf({ user: 'b' })] }, /each type only once/],
     [change({ ip: '10.0.0.1', user: 'a' }, good), /^Invalid quota entity combination: .* cannot be combined/],
     [change({ ip: '10.0.0.256' }, ['connection_creation_rate', 1]), /IP address or a host name/],
+    [change({ ip: `[${':'.repeat(1e6)}` }, ['connection_creation_rate', 1]), /IP address or a host name/],
     [change({ ip: null }, good), /It can have: connection_creation_rate/],
     [change({ ip: null }, ['connection_creation_rate', 2 ** 31]), /at most/],
     [change({ user: 'a' }, good, good), /each quota only once/],
