@@ -314,7 +314,7 @@ function readStorage(values: ConfigValues, findings: Findings): StorageConfig {
 }
 
 function withoutTrailingSlash(path: string): string {
-  return path.length > 1 ? path.replace(/\/+$/, '') || '/' : path;
+  return path.length > 1 ? path.replace(/(?<!\/)\/+$/, '') || '/' : path;
 }
 
 function readReplication(values: ConfigValues, findings: Findings): ReplicationConfig {

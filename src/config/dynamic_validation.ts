@@ -88,8 +88,8 @@ function resolved(written: readonly WrittenConfig[], { cluster, node }: DynamicC
       'static configuration',
       written.map(({ name, text }) => [name, text ?? (STORE_SECRETS.test(name) ? 'secret' : null)]),
     ],
-    ['cluster-wide setting', cluster],
-    ['setting of this broker', node],
+    ['cluster-wide setting', withoutRules(cluster)],
+    ['setting of this broker', withoutRules(node)],
   ];
   const commandLine = layers.flatMap(([place, layer]) =>
     [...layer].flatMap(([name, text]) =>
@@ -106,6 +106,14 @@ function resolved(written: readonly WrittenConfig[], { cluster, node }: DynamicC
     secrets,
     machine: ANY_MACHINE,
   });
+}
+
+/**
+ * Leaves out the rules that turn principals into user names. Only those of the start file apply, and a pattern that a client
+ * has sent could keep the thread busy for ever.
+ */
+function withoutRules(layer: ReadonlyMap<string, string>): (readonly [string, string])[] {
+  return [...layer].filter(([name]) => !/\.principal\.(?:mapping|to\.local)\.rules$/i.test(name));
 }
 
 /** Their values are not known here. It is enough to know that they are set. */

@@ -71,6 +71,8 @@ class JaasReader {
       const quoted = doubleQuoted ?? singleQuoted;
       const found = quoted === undefined ? (word ?? sign) : unescaped(quoted);
       if (found !== undefined) this.#tokens.push({ text: found, isText: sign === undefined, at: match.index });
+      // The syntax breaks here. Going on would search for the end of each further quote or comment that has none.
+      if (sign !== undefined && !'{}=;'.includes(sign)) break;
     }
   }
 

@@ -38,7 +38,10 @@ export function addSecureConfigs(
   }
 
   const textOf = (name: string): string | undefined => merged.get(name)?.text.trim();
-  const listOf = (name: string): string[] => textOf(name)?.split(/\s*,\s*/) ?? [];
+  const listOf = (name: string): string[] =>
+    textOf(name)
+      ?.split(',')
+      .map((element) => element.trim()) ?? [];
   const controllers = listOf('controller.listener.names').map((name) => name.toUpperCase());
   const own = listOf('listeners').flatMap((listener) => parseEndpoint(listener)?.name ?? []);
   const ofBrokers =

@@ -100,7 +100,9 @@ export function readListenerTls(
     if (side === 'server') findings.warn(values, 'ssl.client.auth', remark);
   }
   const paths = ['ssl.keystore.location', 'ssl.truststore.location'].map((key) => configs.get(key)?.trim() ?? '');
-  const beside = paths.map((path) => path.replace(/[^/]*$/, '')).filter((directory) => directory.length > 1);
+  const beside = paths
+    .map((path) => path.slice(0, path.lastIndexOf('/') + 1))
+    .filter((directory) => directory.length > 1);
   const directories = [...beside, ...values.list('millrace.ssl.allowed.directories')];
   const inheritsClientAuth = protocol === 'SSL' && isCommon;
   const isFixed = values.boolean('millrace.secure');
@@ -162,7 +164,10 @@ function readStoreFile(text: Text, store: 'ssl.keystore' | 'ssl.truststore'): St
 }
 
 function listOf(text: string | null): string[] {
-  return (text ?? '').split(/\s*,\s*/).filter((element) => element !== '');
+  return (text ?? '')
+    .split(',')
+    .map((element) => element.trim())
+    .filter((element) => element !== '');
 }
 
 const CLIENT_AUTH = ['required', 'requested', 'none'] as const;

@@ -43,6 +43,27 @@ test('no SASL config in the metadata makes a node read a file, ask a URL or chan
   }
 });
 
+test('the check of a change runs no rule for principals, and reads long values in linear time', () => {
+  const module = 'com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true principal=kafka;';
+  const { written } = resolveNode(`listeners=A://127.0.0.1:1,B://127.0.0.1:2
+    inter.broker.listener.name=A
+    listener.security.protocol.map=A:SSL,B:SASL_PLAINTEXT
+    ssl.keystore.location=/etc/keys/node
+    sasl.enabled.mechanisms=GSSAPI
+    sasl.jaas.config=${module}`);
+  const none = { cluster: settings({}), node: settings({}) };
+  const problem = (node: Readonly<Record<string, string>>) =>
+    combinationProblem(written, none, { ...none, node: settings(node) });
+  equal(problem({ 'listener.name.a.ssl.principal.mapping.rules': 'RULE:(/x/' }), null);
+  equal(problem({ 'sasl.jaas.config': module, 'sasl.kerberos.principal.to.local.rules': 'RULE:[1:$1]s/(/x/' }), null);
+
+  const long = (text: string): string => `a${text.repeat(1e6)}b`;
+  equal(problem({ 'listener.name.a.ssl.cipher.suites': long(' ') }), null);
+  equal(problem({ 'listener.name.a.ssl.keystore.location': `${long('a')}/` }), null);
+  match(problem({ 'cordoned.log.dirs': long('/') })!, /^cordoned/);
+  for (const text of ['/* ', '\\"']) match(problem({ 'sasl.jaas.config': long(text) })!, /is not JAAS/);
+});
+
 /** Keys that can change at run time, with a function that reads them from the result, and some valid values. */
 const CHANGEABLE: readonly (readonly [string, (config: NodeConfig) => unknown, readonly string[]])[] = [
   ['producer.id.expiration.ms', (config) => config.topics.config.producerIdExpirationMs, ['1', '60000', '3600000']],
