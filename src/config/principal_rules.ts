@@ -73,9 +73,10 @@ export function compileReplacement(
   letters: Replacement['letters'],
 ): Replacement | InvalidValue {
   const pattern = translate(javaPattern);
-  if (pattern === null) return new InvalidValue(`contains the pattern '${javaPattern}', which Millrace cannot read`);
-  // The empty alternative always matches, and so shows which groups there are.
-  const groups = new RegExp(`${pattern.source}|`, pattern.flags).exec('')!;
+  const groups = pattern && groupsOf(pattern);
+  if (pattern === null || groups === null) {
+    return new InvalidValue(`contains the pattern '${javaPattern}', which Millrace cannot read`);
+  }
   const parts: Replacement['parts'][number][] = [];
   let missingGroup: string | null = null;
   for (const [token, escaped, name, digits] of replacement.matchAll(/\\(.)|\$\{(\w+)\}|\$(\d+)|./g)) {
@@ -92,8 +93,42 @@ export function compileReplacement(
       parts.push(length === 0 ? '$' : { group: Number(digits.slice(0, length)) }, digits.slice(length));
     }
   }
+  const repeated = groupsWithinRepetitions(pattern);
+  if (parts.some((part) => typeof part !== 'string' && repeated.has(part.group))) {
+    return new InvalidValue(`refers to a group that lies within a repeated group of '${javaPattern}'; move it outside`);
+  }
   const whole = new RegExp(`^(?:${pattern.source})$`, pattern.flags.replace('g', ''));
   return { whole, pattern, parts, missingGroup, letters };
+}
+
+/** Returns a match that shows which groups there are. Null if the pattern is too large, which only its first use shows. */
+function groupsOf({ source, flags }: RegExp): RegExpExecArray | null {
+  try {
+    return new RegExp(`|${source}`, flags).exec('');
+  } catch {
+    return null;
+  }
+}
+
+/**
+ * Returns the numbers and names of the groups within a repeated group. JavaScript empties them at each repetition, while Java
+ * keeps their last match. So different subjects could get the same user name.
+ */
+function groupsWithinRepetitions({ source }: RegExp): ReadonlySet<number | string> {
+  const found = new Set<number | string>();
+  const groups: (number | string)[] = [];
+  /** For each open parenthesis, the place in `groups` from which they lie within it. */
+  const starts: number[] = [];
+  let count = 0;
+  for (const [token, name] of source.matchAll(/\\.|\[(?:\\.|[^\\\]])*\]|\(\?<(\w+)>|\(\??|\)[*+{]?/g)) {
+    if (token === '(') groups.push(++count);
+    if (name !== undefined) groups.push(++count, name);
+    if (token.startsWith('(')) starts.push(groups.length);
+    if (!token.startsWith(')')) continue;
+    const start = starts.pop();
+    if (token !== ')') for (const group of groups.slice(start)) found.add(group);
+  }
+  return found;
 }
 
 /**
@@ -113,9 +148,9 @@ function translate(javaPattern: string): RegExp | null {
     )
     // In `[\w-.]`, Java reads the dash as itself. Outside of a class, that is so in both languages.
     .replace(/(\\[wds])-/gi, '$1\\x2d')
-    .replace(/\[[^\]]*\]|\\s/gi, withAsciiSpaces);
-  // Java reads this as an intersection of classes, and JavaScript as two more characters.
-  if (/\[[^\]]*&&/.test(source)) return null;
+    .replace(/\[[^\]]*\]|\\s|\./gi, (token) => (token === '.' ? JAVA_DOT : withAsciiSpaces(token)));
+  // To Java, `&&` intersects classes, and `\v` is any line break. JavaScript reads them as single characters.
+  if (/\[[^\]]*&&|\\v/.test(source)) return null;
   try {
     return new RegExp(source, ignoresCase ? 'giu' : 'gu');
   } catch {
@@ -129,3 +164,6 @@ function withAsciiSpaces(token: string): string {
     .replaceAll('\\s', String.raw`\t-\r\x20`)
     .replaceAll('\\S', String.raw`\x00-\x08\x0e-\x1f\x21-\u{10ffff}`);
 }
+
+/** Java takes U+0085 for a line break too. */
+const JAVA_DOT = String.raw`[^\n\r\x85\u2028\u2029]`;

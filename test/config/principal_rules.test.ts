@@ -33,11 +33,26 @@ test('a rule that would mean something else than in Java is refused', () => {
   assert.match(userOf('RULE:a/${b}/', 'a')!, /which its pattern lacks/);
 });
 
+test('a rule is refused if it takes a group from within a repetition, which only Java remembers', () => {
+  const parts = '(?:CN=(?<name>[^,(]+),?|OU=([^,]+),?)';
+  for (const rule of [`${parts}+/$1`, `${parts}*?/$2`, `(${parts}){1,9}/\${name}`]) {
+    assert.match(userOf(`RULE:${rule}/`, 'CN=ann,OU=dev')!, /lies within a repeated group/, rule);
+  }
+  assert.equal(userOf(`RULE:(${parts}+)/$1/`, 'CN=ann,OU=dev'), 'CN=ann,OU=dev');
+  assert.equal(userOf(`RULE:${parts}?OU=(\\w)+/$1$3/`, 'CN=ann,OU=dev'), 'annv');
+});
+
+test('a pattern that is too large for JavaScript is refused', () => {
+  assert.match(userOf(`RULE:${'a'.repeat(100_000)}/x/`, 'a')!, /cannot read$/);
+});
+
 test('a subject does not become another user through the spaces and letters of Unicode', () => {
   for (const word of [String.raw`\S`, String.raw`[^,\s]`, String.raw`[\S]`]) {
     assert.equal(userOf(`RULE:^CN=(${word}+).*$/$1/`, 'CN=admin\u00a0x y'), 'admin\u00a0x');
   }
   assert.equal(userOf(String.raw`RULE:^CN=\s*(.*)$/$1/`, 'CN=\t\ufeffadmin'), '\ufeffadmin');
+  assert.equal(userOf('RULE:^CN=([a-z.]+).*$/$1/', 'CN=admin\u0085'), null);
+  assert.match(userOf(String.raw`RULE:^CN=([^\v]+)$/$1/`, 'CN=admin\n')!, /cannot read/);
   assert.equal(userOf('RULE:(?i)^CN=([a-z]+)$/$1/L', 'CN=Kafka'), 'kafka');
   assert.equal(userOf('RULE:(?i)^CN=([a-z]+)$/$1/L', 'CN=\u212aafka'), null);
 });
