@@ -11,7 +11,7 @@ import { certificateFromDer } from './pem.ts';
 import { describeFailure, describeRejection } from './reasons.ts';
 import type { KeyEntry } from './store.ts';
 import { readKeys, readTrusted } from './stores.ts';
-import { readSubject } from './subject.ts';
+import { readSubject, subjectBytesOf } from './subject.ts';
 
 /** One of these is called once for a handshake. After `failed`, the caller destroys the socket. */
 export interface HandshakeEvents {
@@ -39,6 +39,7 @@ export class TlsContext {
     if (typeof keys === 'string') return keys;
     const trusted = settings.trust && readTrusted(settings.trust);
     if (typeof trusted === 'string') return trusted;
+    if (settings.clientAuth !== 'none' && !fitsIntoHandshake(trusted ?? [])) return TOO_MANY_TRUSTED;
     const protocols = protocolOptions(settings);
     if (typeof protocols === 'string') return protocols;
     try {
@@ -172,11 +173,24 @@ export class TlsContext {
   }
 }
 
+/**
+ * Whether a request for a client's certificate can list these subjects, each behind two bytes of length. Node always lists
+ * them all, and if they do not fit, every handshake fails.
+ */
+function fitsIntoHandshake(trusted: readonly X509Certificate[]): boolean {
+  return trusted.reduce((bytes, { raw }) => bytes + 2 + subjectBytesOf(raw), 0) <= SUBJECTS_BYTES_MAX;
+}
+
 function publicAuthorities(): X509Certificate[] {
   return lateTls()
     .getCACertificates()
     .map((pem) => new (lateCrypto().X509Certificate)(pem));
 }
 
+/** In TLS 1.3, they share 65,535 bytes with the list of signature algorithms. */
+const SUBJECTS_BYTES_MAX = 65_400;
+const TOO_MANY_TRUSTED =
+  'the trust store has too many certificates for ssl.client.auth, because a handshake holds only 64 KiB of their subjects; ' +
+  'trust the authority of the clients instead of each one';
 const WITHOUT_TRUST_STORE =
   '; only public authorities count, because ssl.truststore.location is not set (for an OAuth issuer, in the login module)';

@@ -31,9 +31,18 @@ export function commonNamesOf(certificate: Buffer): string[] {
     .flatMap((attribute) => textOf(attribute.at(1)) ?? []);
 }
 
+/** @param certificate has passed `readSubject` */
+export function subjectBytesOf(certificate: Buffer): number {
+  return encodedSubjectOf(certificate).encoded.length;
+}
+
 function namesOf(certificate: Buffer): Der[] {
+  return encodedSubjectOf(certificate).children;
+}
+
+function encodedSubjectOf(certificate: Buffer): Der {
   // Signature algorithm, issuer, validity and subject are the first four sequences.
-  return new Der(certificate).at(0).children.filter(({ tag }) => tag === SEQUENCE)[3]!.children;
+  return new Der(certificate).at(0).children.filter(({ tag }) => tag === SEQUENCE)[3]!;
 }
 
 function spell(attribute: Der): string {

@@ -158,3 +158,12 @@ test("the host of an OTLP endpoint is checked without Node's faulty method", asy
   }
   assert.equal(mock.callCount(), 0);
 });
+
+test('a trust store is refused if a request for a certificate cannot name all its subjects', async () => {
+  const { certificate } = await issueCertificate(authority, { subject: `CN=${'a'.repeat(30_000)}`, validDays: 9 });
+  const load = (count: number, clientAuth: TlsSettings['clientAuth']) =>
+    TlsContext.load(settings({ trust: { pemCertificates: certificate.repeat(count) }, clientAuth }));
+  assert.match(load(3, 'requested') as string, /too many certificates/);
+  assert.ok(load(2, 'required') instanceof TlsContext);
+  assert.ok(load(3, 'none') instanceof TlsContext);
+});
