@@ -126,7 +126,11 @@ export class ReloadingContext {
     const issuers = (trusted ?? []).filter((one) =>
       own.some((link) => link.checkIssued(one) && !link.raw.equals(one.raw)),
     );
-    for (const { raw, validFromDate, validToDate } of [...own, ...issuers]) {
+    // The former certificate of a renewed authority often stays in the store.
+    const newest = issuers.filter((one) =>
+      issuers.every((other) => !other.publicKey.equals(one.publicKey) || other.validToDate <= one.validToDate),
+    );
+    for (const { raw, validFromDate, validToDate } of [...own, ...newest]) {
       const leftMs = validToDate.getTime() - Date.now();
       // Nobody replaces a certificate by hand that was issued for a few hours.
       const isShortLived = validToDate.getTime() - validFromDate.getTime() < 1.5 * DAY_MS;

@@ -1,11 +1,14 @@
 import assert from 'node:assert/strict';
+import { createPrivateKey } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { HandshakeQueue } from '../../../src/platform/network/handshake_queue.ts';
 import { TlsAcceptor } from '../../../src/platform/network/tls_acceptor.ts';
+import { createAuthority, issueCertificate } from '../../../src/platform/tls/certificates.ts';
 import type { TlsContext } from '../../../src/platform/tls/context.ts';
 import { ReloadingContext } from '../../../src/platform/tls/reloading.ts';
-import { fileWith, fixture, settings } from './fixtures.ts';
+import type { Log } from '../../../src/port/log.ts';
+import { fileWith, fixture, keysOf, settings } from './fixtures.ts';
 
 test('an authority can be removed from the trust store while the key store is refused', (t) => {
   const store = (...names: string[]) => ({
@@ -44,4 +47,17 @@ test('a listener takes the trust store of changed settings whose key store is mi
   const keys = { path: '/missing', type: 'PEM', password: null, keyPassword: null } as const;
   assert.match(acceptor.configure(new ReloadingContext({ ...trusting('middle.pem'), keys }, null))!, /ENOENT/);
   assert.equal(acceptor.context().trusted!.length, 1);
+});
+
+test('an expired authority is no error while its renewed certificate is trusted too', async () => {
+  const renewed = await createAuthority({ subject: 'CN=Authority', validDays: 99 });
+  const expired = await createAuthority({ subject: 'CN=Authority', validDays: -1 }, createPrivateKey(renewed.key));
+  const keys = keysOf(await issueCertificate(renewed, { subject: 'CN=node', validDays: 90 }));
+  const errorsWith = (pemCertificates: string): number => {
+    let errors = 0;
+    const log: Partial<Log> = { error: () => void errors++ };
+    new ReloadingContext(settings({ keys, trust: { pemCertificates } }), log as Log).current();
+    return errors;
+  };
+  assert.deepEqual([errorsWith(expired.certificate), errorsWith(expired.certificate + renewed.certificate)], [1, 0]);
 });
