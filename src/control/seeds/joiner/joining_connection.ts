@@ -32,6 +32,8 @@ export interface JoiningConnectionOptions {
   /** Returns who has completed a handshake, or null to refuse the client. Null on a listener without TLS. */
   readonly sessionOf: ((tls: TlsSession, address: string) => Session | null) | null;
   readonly sasl: SaslListener | null;
+  /** Whether a failed login ends its connection without a response, after which a client tries another broker. */
+  readonly hidesFailedLogins: boolean;
   /** Responds at once. Returns false for an unknown or malformed request, which ends the connection, as on a broker. */
   readonly serve: (request: JoiningRequest, headerError: ErrorCode) => boolean;
   readonly closed: (connection: JoiningConnection) => void;
@@ -142,6 +144,7 @@ export class JoiningConnection implements SocketEvents {
   ): void {
     // The response to a failed login is held back, and the connection may end meanwhile.
     if (this.#isClosed) return;
+    if (this.#hasFailedLogin && this.#options.hidesFailedLogins) return this.socket.destroy();
     const writer = new ByteWriter((text) => this.#options.ports.kernels.encodeText(text));
     const start = beginFrame(writer);
     writeResponseHeader(writer, apiKey, version, correlationId);

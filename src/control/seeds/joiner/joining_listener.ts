@@ -2,10 +2,10 @@ import { ZERO_UUID } from '../../../base/uuid.ts';
 import type { ListenerConfig, NodeConfig } from '../../../config/node_config.ts';
 import type { Listener, Socket } from '../../../port/network.ts';
 import { TLS_FAILED } from '../../../port/tls.ts';
-import { ApiKey, apiOf } from '../../../protocol/api_keys.ts';
+import { ApiKey, apiOf, OWN_SOFTWARE } from '../../../protocol/api_keys.ts';
 import { codecOf } from '../../../protocol/codec.ts';
 import { ErrorCode } from '../../../protocol/errors.ts';
-import { apiVersionsResponse } from '../../../protocol/schema/18_api_versions.ts';
+import { apiVersionsRequest, apiVersionsResponse } from '../../../protocol/schema/18_api_versions.ts';
 import {
   probeRequest,
   probeResponse,
@@ -30,7 +30,7 @@ import { JoiningConnection, type JoiningConnectionOptions, type JoiningRequest }
 
 export interface JoiningListenerOptions {
   readonly ports: SaslTools & Pick<ControlPorts, 'network' | 'kernels' | 'log'>;
-  readonly listener: Pick<ListenerConfig, 'name' | 'host' | 'port' | 'tls' | 'sasl'>;
+  readonly listener: Pick<ListenerConfig, 'name' | 'host' | 'port' | 'tls' | 'sasl' | 'isController'>;
   readonly authorizer: NodeConfig['authorizer'];
   readonly probed: (request: ProbeRequest) => ProbeResponse;
   readonly described: () => DescribeMembersResponse;
@@ -78,6 +78,8 @@ export class JoiningListener {
       landing: new Uint8Array(REQUEST_BYTES_MAX),
       sessionOf: tls && ((handshake, address) => sessionOfCertificate(listener, handshake, address, this.#audit)),
       sasl: sasl && new SaslListener(name, sasl, tools, this.#audit),
+      // The users of the cluster are not known yet, and Java names its software only after its login.
+      hidesFailedLogins: !listener.isController,
       serve: (request, headerError) => this.#serve(request, headerError),
       closed: (connection) => {
         this.#connections.delete(connection);
@@ -122,6 +124,7 @@ export class JoiningListener {
     if (headerError !== ErrorCode.NONE && !asksForVersions) return false;
     switch (apiKey) {
       case ApiKey.ApiVersions:
+        if (!asksForVersions && this.#isClientOfBrokers(body, apiVersion)) return false;
         respond(apiVersionsResponse, { errorCode: headerError, apiKeys: this.#versions() });
         return true;
       case ApiKey.Probe: {
@@ -142,6 +145,16 @@ export class JoiningListener {
       default:
         return false;
     }
+  }
+
+  /**
+   * Whether one of Kafka's clients takes this node for a broker. It would give up on learning that the node lacks
+   * Metadata. After a closed connection it tries another broker. Our commands name no software.
+   */
+  #isClientOfBrokers(body: JoiningRequest['body'], apiVersion: number): boolean {
+    if (this.#options.listener.isController) return false;
+    const software = codecOf(apiVersionsRequest).decode(body, apiVersion)?.clientSoftwareName ?? '';
+    return software !== '' && software !== OWN_SOFTWARE;
   }
 
   #allows({ principal, address }: Session, operation: string): boolean {

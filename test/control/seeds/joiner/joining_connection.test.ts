@@ -31,6 +31,7 @@ function connect(protocol: 'SSL' | 'SASL_SSL', ...frames: Uint8Array[]) {
     landing: new Uint8Array(1024),
     sessionOf: (_tls, address) => new Session('User:certified', address),
     sasl: protocol === 'SSL' ? null : bench.listener({ failureDelayMs: 0 }),
+    hidesFailedLogins: false,
     serve: ({ session }) => served.push(session.principal) > 0,
     closed() {},
   });
