@@ -73,3 +73,17 @@ for (const outcome of ['has gone', 'waits', 'is never heard']) {
     assert.equal(connection.isOpen, outcome === 'waits');
   });
 }
+
+test('a change that has waited does not begin while bytes behind it still arrive', (context) => {
+  const { shard, timers, deferred, connection, late } = setUp(context);
+  late.beginTurn(shard.nowMs);
+  shard.nowMs += 3000;
+  assert.equal(late.admit(connection, ApiKey.DeleteTopics), false);
+  for (const hasReceived of [true, true, false]) {
+    shard.nowMs += 50;
+    if (hasReceived) connection.lastActivityMs = shard.nowMs;
+    timers.pop()!();
+    deferred.pop()!();
+    assert.equal(late.admit(connection, ApiKey.DeleteTopics), !hasReceived);
+  }
+});

@@ -237,7 +237,9 @@ export class Connections {
     const judge = (startMs: number): void => {
       const isGone = !connection.isOpen || connection.hasEnded;
       const wasRead = connection.wasReadSince(startMs);
-      if (!isGone && !wasRead && !this.#isStopping && this.nowMs() < untilMs) return read();
+      // A busy shard needs longer for what has gathered in the kernel, and the end lies behind that.
+      const mayHaveMore = connection.lastActivityMs > startMs && connection.waitingBytes < GATHERED_BYTES_MAX;
+      if (!isGone && (!wasRead || mayHaveMore) && !this.#isStopping && this.nowMs() < untilMs) return read();
       connection.isReadingAhead = false;
       if (connection.isOpen) this.limitQueue(connection);
       proceed(wasRead && !isGone);
@@ -532,6 +534,8 @@ const STRANGER_FRAMES_MAX = 2;
 const READ_AHEAD_FRAMES_MAX = 10_000;
 const READ_AHEAD_MS = 50;
 const READ_AHEAD_MS_MAX = 5000;
+/** More than the buffers of both sockets usually hold. A client that sends this much is still there. */
+const GATHERED_BYTES_MAX = 16 * 1024 * 1024;
 /** A part of the processor's L2 cache, so that received data is written to the log while still in the cache. */
 const RECEIVED_BYTES_A_TURN = 1024 * 1024;
 /** Kept free, because the kernel still delivers data until reading has stopped on all connections. */
