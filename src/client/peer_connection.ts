@@ -250,7 +250,7 @@ export class PeerConnection implements SocketEvents {
     };
     this.#phase = 'logging-in';
     this.#login = new SaslLogin(login, endpoint.host, channel);
-    this.#login.begin();
+    this.#login.begin(this.#openedMs !== Infinity);
   }
 
   /** Sends a step of the login, ahead of the requests that wait. */

@@ -37,9 +37,11 @@ export class SaslLogin {
     this.#channel = channel;
   }
 
-  begin(): void {
+  /** @param isRenewal whether the connection has logged in before */
+  begin(isRenewal: boolean): void {
     const { mechanism } = this.#login;
     this.#channel.ask(HANDSHAKE, { mechanism }, ({ errorCode, mechanisms }) => {
+      if (isRenewal && errorCode === ErrorCode.ILLEGAL_SASL_STATE) return this.#fail(TOO_SOON);
       if (errorCode !== ErrorCode.NONE) return this.#fail(handshakeProblem(errorCode, mechanisms));
       this.#exchange = this.#login.begin(this.#host);
       this.#exchange.step(null, this.#stepped);
@@ -91,6 +93,8 @@ function handshakeProblem(errorCode: number, offered: readonly string[]): string
 const shown = (text: string): string => visibleText(text.slice(0, SHOWN_CHARACTERS_MAX));
 
 const SHOWN_CHARACTERS_MAX = 300;
+/** A server takes at most one renewal a second. */
+const TOO_SOON = 'the session was too short to be renewed, as when a token is about to expire and no new one is issued';
 /** After version 0, tokens would follow in bare frames. */
 export const HANDSHAKE = { request: saslHandshakeRequest, response: saslHandshakeResponse, minVersion: 1 };
 const AUTHENTICATE = { request: saslAuthenticateRequest, response: saslAuthenticateResponse };

@@ -133,6 +133,15 @@ test('a connection logs in again before its lifetime ends, and after it has been
   assert.equal(node.sockets.length, 1);
 });
 
+test('a renewal that comes too soon does not blame the protocol of the listener', () => {
+  const handshake = { errorCode: 0, mechanisms: [] };
+  const { world, ask } = sceneOf({ handshake, authenticate: { sessionLifetimeMs: 500 } });
+  assert.equal(ask(), 'answered');
+  handshake.errorCode = ErrorCode.ILLEGAL_SASL_STATE;
+  world.runFor(500);
+  assert.match(ask(), /too short to be renewed/);
+});
+
 test('no request is sent after a login that has failed, and the reason says why it has', () => {
   const cases: readonly [Script, string][] = [
     [{ handshake: { errorCode: ErrorCode.ILLEGAL_SASL_STATE, mechanisms: [] } }, 'the listener expects no login'],
