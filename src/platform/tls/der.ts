@@ -28,6 +28,7 @@ export class Der {
   get children(): Der[] {
     const children: Der[] = [];
     for (let at = 0; at < this.content.length; at += children.at(-1)!.encoded.length) {
+      if (children.length === CHILDREN_MAX) throw new StoreError('it is damaged');
       children.push(new Der(this.content.subarray(at)));
     }
     return children;
@@ -70,6 +71,8 @@ export class Der {
 export const SEQUENCE = 0x30;
 /** Real ones have a few dozen bytes. The time to read one grows with the square of its length. */
 const IDENTIFIER_BYTES_MAX = 1024;
+/** More than the certificates that fit into a store. A child of two bytes takes hundreds in memory. */
+const CHILDREN_MAX = 100_000;
 const CONSTRUCTED = 0x20;
 /** The tag goes on in the next byte. Nothing here needs that, and taking the byte for a length would find other parts. */
 const LONG_TAG = 0x1f;

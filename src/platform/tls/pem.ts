@@ -11,7 +11,7 @@ export function readPem(written: string): Store {
   // An environment variable often has a backslash and an n in place of each line break.
   const lines = separated.split(/(?:\\r)?\\n|[\r\n]/);
   const text = lines.map((line) => (isCommentedOut(line) ? line.replace(BEGIN, '') : line)).join('\n');
-  const blocks = [...text.matchAll(/-----BEGIN ([A-Z0-9 ]+)-----([^]*?)-----END \1-----/g)];
+  const blocks = [...text.matchAll(/-----BEGIN ([A-Z0-9 ]+)-----((?:(?!-----BEGIN )[^])*?)-----END \1-----/g)];
   if (blocks.length < text.split(BEGIN).length - 1) throw new StoreError('it is cut off');
   const labelled = (ending: string): typeof blocks => blocks.filter(([, label]) => label!.endsWith(ending));
   if (labelled('PKCS7').length > 0) throw new StoreError('it is PKCS #7; convert it with openssl pkcs7 -print_certs');

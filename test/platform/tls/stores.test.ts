@@ -191,3 +191,9 @@ test('a store whose password takes too many iterations is refused before the fir
 test('a certificate within a trusted certificate is not trusted', (t) => {
   for (const name of ['nested.pem', 'nested.jks', 'nested.p12']) assert.equal(trustedIn(t, name, STORE), 'outer', name);
 });
+
+test('a store of countless empty parts is refused without much memory or time', (t) => {
+  const parts = Buffer.concat([Buffer.from('3083040000', 'hex'), Buffer.alloc(0x040000, '0500', 'hex')]);
+  assert.match(readTrusted({ path: fileWith(t, parts), type: 'PKCS12', password: null }) as string, /damaged/);
+  assert.match(readTrusted({ pemCertificates: '-----BEGIN CERTIFICATE-----\n'.repeat(200_000) }) as string, /cut off/);
+});
