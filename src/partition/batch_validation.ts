@@ -1,7 +1,15 @@
 import type { BatchMemory } from '../log/staged_appends.ts';
 import type { Kernels } from '../port/kernels.ts';
 import { ErrorCode } from '../protocol/errors.ts';
-import { BatchFacts, checkBatch, CODEC_NONE, codecOf, readFacts, RECORDS_AT } from '../protocol/record_batch.ts';
+import {
+  BatchFacts,
+  checkBatch,
+  CODEC_NONE,
+  codecOf,
+  readFacts,
+  recordCountOf,
+  RECORDS_AT,
+} from '../protocol/record_batch.ts';
 import type { RecordErrors } from './record_errors.ts';
 import { RuleCheck, type BatchRules } from './record_rules.ts';
 
@@ -45,4 +53,9 @@ export class BatchValidation {
     }
     return facts.end - start > segmentBytes ? ErrorCode.RECORD_LIST_TOO_LARGE : ErrorCode.NONE;
   }
+}
+
+/** Returns whether the records of the rejected batch at `start` may come again in smaller batches, as from Java's producer. */
+export function mayBeSplit(rejection: ErrorCode, view: DataView, start: number): boolean {
+  return rejection === ErrorCode.MESSAGE_TOO_LARGE && recordCountOf(view, start) > 1;
 }

@@ -14,6 +14,7 @@ import {
 import { FROM_COORDINATOR, FROM_EARLY_CLIENT, type AppendOrigin } from './append_origin.ts';
 import { AppendQueue, type AppendSink } from './append_queue.ts';
 import { AwaitedDeletions, type Deleted } from './awaited_deletions.ts';
+import { mayBeSplit } from './batch_validation.ts';
 import { Followers, type Assignment, type FollowerFetch } from './followers.ts';
 import type { LeaderTools } from './leader_tools.ts';
 import { LeaderTransactions } from './leader_transactions.ts';
@@ -252,6 +253,7 @@ export class LeaderPartition implements IsrProposer {
     const { validation } = this.#tools;
     const flaw = validation.check(memory, start, end, this.#config, config.segmentBytes, wallMs);
     if (flaw !== ErrorCode.NONE) {
+      if (mayBeSplit(flaw, memory.view, start)) this.log.producers.awaitRetry(memory.view, start, end);
       return rejected(sink, ref, at, flaw, logStartOffset, this.#leaveRecordErrors(memory, start));
     }
     const verdict = origin === FROM_COORDINATOR ? ErrorCode.NONE : this.#checkProducer(memory.view, start, origin);

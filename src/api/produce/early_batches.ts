@@ -11,7 +11,8 @@ interface Rejection {
 }
 
 /**
- * Remembers the batches of idempotent producers that came before their partition was ready on this node.
+ * Remembers the batches of idempotent producers that this shard has rejected, and whose records will come again. Most came
+ * before their partition was ready on this node. The others were too large, or found no memory.
  *
  * A log lets an unknown producer begin with any sequence number, because the producer may have expired, or the topic may
  * have been created again. So the next batch on the connection would overtake the rejected one, which could then never be
@@ -22,7 +23,7 @@ export class EarlyBatches {
   #keyCount = 0;
   #nextExpiryMs = 0;
 
-  /** Takes note that the walker's current batch, which has a whole header, has found no leader. */
+  /** Takes note that the walker's current batch, which has a whole header, was rejected. */
   rejected(walker: ProduceRequestWalker, hasTopicIds: boolean, nowMs: number): void {
     const { view, recordsStart } = walker;
     const producerId = producerIdAt(view, recordsStart + PRODUCER_ID_AT);

@@ -3,6 +3,7 @@ import { UNPACKED_BYTES_MAX } from '../../log/decompressor.ts';
 import type { TopicImage } from '../../metadata/topic_image.ts';
 import { FROM_CLIENT, FROM_EARLY_CLIENT } from '../../partition/append_origin.ts';
 import { BatchUnpacking, needsUnpacking, type UnpackingRequest } from '../../partition/batch_unpacking.ts';
+import { mayBeSplit } from '../../partition/batch_validation.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
 import { LONG_NAMES_MAX, TOO_MANY_LONG_NAMES } from '../../protocol/long_names.ts';
 import { patchProducePartition, ProduceResponseTemplate } from '../../protocol/produce_response.ts';
@@ -279,12 +280,14 @@ export class ProduceDistribution implements UnpackingRequest, PausedRequest {
     return this.#shared.earlyBatches.holdBack(this.#walker, apiVersion >= TOPIC_IDS_FROM, this.#host.nowMs);
   }
 
+  #awaitRetry({ apiVersion }: Request): void {
+    this.#shared.earlyBatches.rejected(this.#walker, apiVersion >= TOPIC_IDS_FROM, this.#host.nowMs);
+  }
+
   #rejectAtOnce(request: Request, errorCode: ErrorCode): void {
     this.#countRejection();
     noteOutcome(request, this.#at, errorCode, -1, -1, -1);
-    if (WITHOUT_LEADER.has(errorCode) && this.#hasHeader()) {
-      this.#shared.earlyBatches.rejected(this.#walker, request.apiVersion >= TOPIC_IDS_FROM, this.#host.nowMs);
-    }
+    if (WITHOUT_LEADER.has(errorCode) && this.#hasHeader()) this.#awaitRetry(request);
     if (errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER && this.#shared.leader.find(this.#slot, this.#host)) {
       const { id, epoch } = this.#shared.leader;
       noteDetails(request, { place: this.#at, records: [], message: null, leader: { id, epoch } });
@@ -384,6 +387,9 @@ export class ProduceDistribution implements UnpackingRequest, PausedRequest {
       noteMessage(request, this.#host, this.#at, message);
       this.#shared.rejections.note(request, this.#host, this.#topic!.name, message);
     }
+    const { view, recordsStart } = this.#walker;
+    const comesAgain = errorCode === ErrorCode.REQUEST_TIMED_OUT || mayBeSplit(errorCode, view, recordsStart);
+    if (comesAgain) this.#awaitRetry(request);
     this.#countRejection();
     const row = new RowSnapshot();
     const logStartOffset = this.#host.table.snapshot(this.#slot, row) ? row.logStartOffset : -1;

@@ -243,3 +243,29 @@ test('ListOffsets searches large batches one at a time, a few in each turn, and 
   lookups.mockImplementation(() => 'changed');
   assert.deepEqual(find([0]), [[ErrorCode.OFFSET_NOT_AVAILABLE, -1]]);
 });
+
+// The owner checks the size of a batch that is stored as it is. The shard of the connection checks one that is converted.
+for (const compression of ['producer', 'gzip']) {
+  for (const first of [0, 40]) {
+    test(`sequence ${first} of an unknown producer is not overtaken while its batch is split (${compression})`, () => {
+      const node = new SmallNode({ shards: 2 });
+      const configs = [
+        { name: 'compression.type', value: compression },
+        { name: 'max.message.bytes', value: '1000' },
+      ];
+      node.ask(creation, { topics: [{ name: 't', numPartitions: 1, replicationFactor: 1, assignments: [], configs }] });
+      const client = node.connect();
+      const isStored = (id: number, delta: number, count: number, valueBytes = 600): boolean => {
+        const timestamps = Array<number>(count).fill(Math.floor(node.node.wall.nowMs()));
+        const producer = { id, epoch: 0, baseSequence: first + delta };
+        const records = makeBatch({ baseOffset: 0, timestamps, valueBytes, producer });
+        const outcomes = send(client, [{ index: 0, records }]);
+        node.runUntil(() => outcomes.length > 0);
+        return outcomes[0]!.errorCode === ErrorCode.NONE;
+      };
+      assert.deepEqual([isStored(7, 0, 2), isStored(7, 2, 1)], [false, false]);
+      assert.deepEqual([isStored(7, 0, 1), isStored(7, 1, 1), isStored(7, 2, 1)], [true, true, true]);
+      assert.deepEqual([isStored(8, 0, 1, 1200), isStored(8, 1, 1)], [false, true], 'a single record is not awaited');
+    });
+  }
+}
