@@ -141,6 +141,22 @@ export class LogProducers {
     this.#awaitSequence(producerIdAt(view, start + PRODUCER_ID_AT), baseSequenceOf(view, start));
   }
 
+  /**
+   * Returns true, once, if an unknown producer does not begin with 0, and for its later batches until the retry. The caller must
+   * reject them for a passing reason. The producer then repeats all in order, so an earlier one that is still under way comes first.
+   */
+  holdBack(view: DataView, batch: number): boolean {
+    const producerId = producerIdAt(view, batch + PRODUCER_ID_AT);
+    const sequence = baseSequenceOf(view, batch);
+    if (producerId === -1 || sequence <= 0 || this.state.get(producerId) !== undefined) return false;
+    const awaited = this.#awaited?.get(producerId);
+    if (awaited !== undefined) return sequence > awaited;
+    // If a retry could be forgotten to make space, it might be held back again and again.
+    if (this.#awaited?.size === AWAITED_MAX) return false;
+    this.#awaitSequence(producerId, sequence);
+    return true;
+  }
+
   #awaitSequence(producerId: ProducerId, sequence: number): void {
     if (producerId === -1 || sequence < 0 || this.state.get(producerId) !== undefined) return;
     const awaited = (this.#awaited ??= new Map<ProducerId, number>());

@@ -164,3 +164,16 @@ export class AppendQueue {
     this.#sinks = old.length === 0 ? new Array<AppendSink>(sizeMin) : old.concat(old);
   }
 }
+
+/** Tells the sink that an append is rejected. Returns -1, as `LeaderPartition.append` does then. */
+export function rejected(
+  sink: AppendSink,
+  ref: number,
+  at: number,
+  error: number,
+  logStart: number,
+  errorsAt: number,
+): -1 {
+  sink.appended(ref, at, error, -1, -1, logStart, errorsAt);
+  return -1;
+}

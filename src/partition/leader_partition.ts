@@ -12,7 +12,7 @@ import {
   readFacts,
 } from '../protocol/record_batch.ts';
 import { FROM_COORDINATOR, FROM_EARLY_CLIENT, type AppendOrigin } from './append_origin.ts';
-import { AppendQueue, type AppendSink } from './append_queue.ts';
+import { AppendQueue, rejected, type AppendSink } from './append_queue.ts';
 import { AwaitedDeletions, type Deleted } from './awaited_deletions.ts';
 import { mayBeSplit } from './batch_validation.ts';
 import { Followers, type Assignment, type FollowerFetch } from './followers.ts';
@@ -109,6 +109,8 @@ export class LeaderPartition implements IsrProposer {
   /** Number of DeleteRecords requests whose log start is not on stable storage yet. */
   #deletions = 0;
   readonly #awaitedDeletions = new AwaitedDeletions();
+  /** Until then, producers may still have batches on their way to the former leader. */
+  readonly #takeoverEndMs: number;
   /** Null until the first transaction, because most partitions never see one. */
   #transactionsIfAny: LeaderTransactions | null = null;
   readonly #host: LeaderHost;
@@ -145,6 +147,7 @@ export class LeaderPartition implements IsrProposer {
     this.#settledOffset = config.acknowledgesDurable ? Math.min(durableEnd, log.logEndOffset) : log.logEndOffset;
     this.highWatermark = Math.min(Math.max(highWatermark, log.logStartOffset), log.logEndOffset);
     this.#followers = new Followers(slot, tools.replication);
+    this.#takeoverEndMs = tools.replication.nowMs() + TAKEOVER_MS;
   }
 
   /**
@@ -268,10 +271,14 @@ export class LeaderPartition implements IsrProposer {
 
   #checkProducer(view: DataView, start: number, origin: AppendOrigin): ErrorCode {
     const { producers } = this.log;
+    const { isTransactional } = this.#tools.validation.facts;
+    const isNewLeader = this.leaderEpoch > 0 && this.#tools.replication.nowMs() < this.#takeoverEndMs;
+    // After OUT_OF_ORDER_SEQUENCE_NUMBER, librdkafka would take a new epoch, and could store other batches twice.
+    if (isNewLeader && !isTransactional && producers.holdBack(view, start)) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     if (origin === FROM_EARLY_CLIENT && producers.beginsInTheMiddle(view, start, 0)) {
       return ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER;
     }
-    if (!this.#tools.validation.facts.isTransactional) return producers.check(view, start, false);
+    if (!isTransactional) return producers.check(view, start, false);
     const verdict = this.#transactions.checkBatch(view, start, origin, this.#config.verifiesTransactions);
     // The first leader knows from its guards which batches it has rejected. So producers outlive a topic that is created again.
     if (this.leaderEpoch === 0 && this.#config.verifiesTransactions) return verdict;
@@ -587,8 +594,5 @@ export class LeaderPartition implements IsrProposer {
 
 /** Value of `offset` in DeleteRecords that means the high watermark. */
 const UP_TO_WATERMARK = -1;
-
-function rejected(sink: AppendSink, ref: number, at: number, error: number, logStart: number, errorsAt: number): -1 {
-  sink.appended(ref, at, error, -1, -1, logStart, errorsAt);
-  return -1;
-}
+/** More than Java's defaults of `metadata.max.age.ms` and `request.timeout.ms` together. */
+const TAKEOVER_MS = 360_000;

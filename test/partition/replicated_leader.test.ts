@@ -256,6 +256,9 @@ test('I18: a dead broker costs its idle partitions nothing, and its replicas joi
   );
 });
 
+/** After this time, a leader no longer expects batches that were sent to the former one. */
+const TAKEOVER_MS = 360_000;
+
 /** Sends one record of an idempotent producer. Returns the error code. */
 function send(shard: LeaderMachine, baseSequence: number, id = 7): number | undefined {
   const { ref } = shard.append(-1, { producer: { id, epoch: 0, baseSequence } });
@@ -268,6 +271,7 @@ for (const first of [0, 40]) {
   for (const error of ['NOT_ENOUGH_REPLICAS', 'KAFKA_STORAGE_ERROR'] as const) {
     test(`sequence ${first} of an unknown producer is not overtaken after ${error}`, () => {
       const shard = leaderOfThree([1, 2], { minInSyncReplicas: 2 });
+      shard.replication.now += TAKEOVER_MS;
       const { faults } = shard.machine.storage;
       if (error === 'NOT_ENOUGH_REPLICAS') shard.assign([1, 2, 3], [1], 4);
       else faults.arm({ operations: ['write'], after: 0, effect: { kind: 'error', code: 'ENOSPC' } });
@@ -283,7 +287,28 @@ for (const first of [0, 40]) {
 
 test('a log awaits the lowest rejected sequence, of the last 256 unknown producers', () => {
   const shard = leaderOfThree([1], { minInSyncReplicas: 2 });
+  shard.replication.now += TAKEOVER_MS;
   for (let id = 0; id <= 256; id++) for (const sequence of [0, 1]) send(shard, sequence, id);
   shard.assign([1, 2, 3], [1, 2], 4);
   assert.deepEqual([send(shard, 1, 0), send(shard, 1, 1)], [ErrorCode.NONE, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER]);
+});
+
+test('a new leader lets no unknown producer overtake a batch that is still on its way to the former one', () => {
+  const shard = leaderOfThree([1, 2]);
+  const { NONE, NOT_LEADER_OR_FOLLOWER } = ErrorCode;
+  const sendAll = (id: number, sequences: number[]): unknown[] => sequences.map((each) => send(shard, each, id));
+  assert.deepEqual(sendAll(1, [0, 1]), [NONE, NONE]);
+  assert.deepEqual(sendAll(2, [1, 2]), [NOT_LEADER_OR_FOLLOWER, NOT_LEADER_OR_FOLLOWER]);
+  assert.deepEqual(sendAll(2, [0, 1, 2]), [NONE, NONE, NONE]);
+  assert.deepEqual(sendAll(3, [40, 40, 41]), [NOT_LEADER_OR_FOLLOWER, NONE, NONE], 'a forgotten one retries once');
+  shard.replication.now += TAKEOVER_MS;
+  assert.deepEqual(sendAll(4, [40]), [NONE]);
+});
+
+test('a new leader holds back no producer twice, however many it does not know', () => {
+  const shard = leaderOfThree([1, 2]);
+  const ids = Array.from({ length: 300 }, (_, id) => id);
+  const heldBack = ids.filter((id) => send(shard, 40, id) !== ErrorCode.NONE);
+  assert.equal(heldBack.length, 256);
+  for (const id of heldBack) assert.equal(send(shard, 40, id), ErrorCode.NONE);
 });
