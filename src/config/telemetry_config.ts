@@ -40,7 +40,7 @@ export function readTelemetryConfig(values: ConfigValues, findings: Findings): T
 }
 
 function readOtlp(values: ConfigValues, findings: Findings): OtlpConfig | null {
-  const endpoint = values.text('millrace.otlp.endpoint').replace(/\/+$/, '');
+  const endpoint = values.text('millrace.otlp.endpoint').replace(/(?<!\/)\/+$/, '');
   if (endpoint === '') return null;
   if (/[@?#]/.test(endpoint)) {
     // The value is not shown, because it may contain a secret.

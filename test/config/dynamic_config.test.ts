@@ -60,7 +60,8 @@ test('the check of a change runs no rule for principals, and reads long values i
   const long = (text: string): string => `a${text.repeat(1e6)}b`;
   equal(problem({ 'listener.name.a.ssl.cipher.suites': long(' ') }), null);
   equal(problem({ 'listener.name.a.ssl.keystore.location': `${long('a')}/` }), null);
-  match(problem({ 'cordoned.log.dirs': long('/') })!, /^cordoned/);
+  for (const text of ['/', '${-:']) match(problem({ 'cordoned.log.dirs': long(text) })!, /^cordoned/);
+  match(problem({ 'millrace.otlp.endpoint': long('/') })!, /^millrace.otlp/);
   for (const text of ['/* ', '\\"']) match(problem({ 'sasl.jaas.config': long(text) })!, /is not JAAS/);
 });
 

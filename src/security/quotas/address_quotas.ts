@@ -131,6 +131,6 @@ class ResolvedHosts<Value> {
 
 /** Returns the one form of an address, without the brackets and the zone that one of IPv6 can have. */
 function canonical(address: string): string {
-  const host = address.replaceAll(/^\[|(?:%.*|\])$/g, '');
+  const host = address.replaceAll(/^\[|(?:%.*|\])$/gs, '');
   return isWellFormedHost(host) ? canonicalAddress({ host, port: 0 }).host : host;
 }
