@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 import { hasLostCharacters } from '../config/value.ts';
 import { toolUrl } from '../platform/program_files.ts';
+import { onFirstSignal } from '../platform/signals.ts';
 import type { CommandContext, Entry } from '../tools/common/entry.ts';
-import { onFirstSignal } from '../tools/common/interruption.ts';
 import type { Output } from '../tools/common/output.ts';
 import type { StartOptions, Surroundings } from '../tools/common/start_options.ts';
 import { readPlainStart } from '../tools/start/plain_start.ts';

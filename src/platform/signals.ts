@@ -44,3 +44,15 @@ export function onSignals(actions: SignalActions): void {
   process.on('SIGHUP', startedOnTerminal ? stop : actions.ignored);
   for (const signal of ignoredSignals) process.on(signal, actions.ignored);
 }
+
+/** Calls `stop` at the first of these signals. One that comes more than a second later ends the process. */
+export function onFirstSignal(signals: readonly NodeJS.Signals[], stop: () => void): void {
+  let isStopping = false;
+  const take = (): void => {
+    if (isStopping) return;
+    isStopping = true;
+    setTimeout(() => signals.forEach((signal) => process.off(signal, take)), repeatMsMax).unref();
+    stop();
+  };
+  for (const signal of signals) process.on(signal, take);
+}

@@ -1,8 +1,9 @@
 import { isatty } from 'node:tty';
 import { onShellKilled } from '../../platform/parent_shell.ts';
 import { programVersion } from '../../platform/program_files.ts';
+import { onFirstSignal } from '../../platform/signals.ts';
 import type { Commands } from '../common/entry.ts';
-import { ENDING_SIGNALS, onFirstSignal } from '../common/interruption.ts';
+import { ENDING_SIGNALS } from '../common/interruption.ts';
 import type { Output } from '../common/output.ts';
 import { createLocalMachine } from '../local-cluster/local_machine.ts';
 import { addDevOptions, devRequestOf, type DevRequest, type ParsedDevOptions } from './dev_arguments.ts';
