@@ -1,4 +1,5 @@
 import { accessSync, constants, statSync } from 'node:fs';
+import { Socket } from 'node:net';
 import { addAbortSignal } from 'node:stream';
 import { setImmediate as nextRound } from 'node:timers/promises';
 import { AdminError, orFailure } from '../../admin/admin_error.ts';
@@ -11,6 +12,7 @@ import { visibleText } from '../../base/visible_text.ts';
 import type { ParsedClientOptions } from '../common/client_arguments.ts';
 import type { Report, Session } from '../common/cluster_command.ts';
 import { FAILED } from '../common/command_result.ts';
+import { hasIgnoredHangUp } from '../common/interruption.ts';
 import type { Output } from '../common/output.ts';
 import { Progress } from '../common/progress.ts';
 import { cannotRead } from '../common/text_file.ts';
@@ -153,6 +155,10 @@ class Feed {
     await nextRound();
     await nextRound();
     lines.finish();
+    const mayBeCut = input instanceof Socket && hasIgnoredHangUp();
+    if (mayBeCut && lines.next()) {
+      throw new AdminError('invalid', 'SIGHUP may have ended the writer within this record, so it was not sent');
+    }
     await this.#sendLines(lines);
   }
 

@@ -136,6 +136,21 @@ describe('produce', { timeout: hangLimitMs }, () => {
     match(await producer.failure(), /interrupted before the end.+1 record read and 1 acknowledged/s);
   });
 
+  test('outlasts SIGHUP without a terminal, but sends no half line of a writer that it has ended', async () => {
+    await client.createTopic('hung');
+    const script = `exec "$0" src/cli/launch.cjs produce hung -b "$1" < <(printf 'whole\\nha'; read -r)`;
+    await using producer = new ChildProgram({
+      program: 'bash',
+      arguments: ['-c', script, process.execPath, server()],
+      hasInput: true,
+    });
+    await consume('hung -n 1');
+    producer.signal('SIGHUP');
+    producer.write('\n');
+    equal((await producer.exited).code, 2);
+    equal(await consume('hung -e'), 'whole\n');
+  });
+
   test('sends a line before the next one comes, and no half line after Ctrl-C', async () => {
     await client.createTopic('slow');
     const input = new PassThrough();
