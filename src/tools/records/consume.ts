@@ -175,7 +175,7 @@ async function readAssignment(
   const fresh = ranges.filter((_, at) => committed[at] === null);
   for (const range of fresh) {
     const isAdded = range.partition >= firstCounts.get(range.topic)!;
-    if (isAdded && reading.from === 'end') [range.offset, range.lastEpoch] = [0, -1];
+    if (isAdded) [range.offset, range.lastEpoch] = [0, -1];
     member.mark(range);
   }
   reading.tell(

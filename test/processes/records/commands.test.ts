@@ -313,12 +313,12 @@ describe('consume in a group', { timeout: hangLimitMs }, () => {
     equal((await member.exited).code, 0);
   });
 
-  test('reads all of a partition that is added after --from end', async () => {
+  test('reads all of a partition that is added later, whatever --from says', async () => {
     for (const topic of ['grown', 'beside']) await client.createTopic(topic);
-    const member = run('consume grown -g growing --from end');
+    const member = run('consume grown -g growing --from now');
     await member.printed(/Assigned 1 /);
     await new CommandRunner(server()).expect('topic partitions grown --count 2 -y');
-    await produce('grown -p 1', 'early');
+    await produce('grown -p 1 --timestamp 1h', 'early');
     // Another member starts the rebalance sooner.
     await consume('beside -g growing -e');
     await member.printed(/Assigned 2 /);
