@@ -7,8 +7,8 @@ interface Step {
   readonly isDeep: boolean;
 }
 
-/** Returns a test of whether a text is JSON in which the path finds something that passes the comparison, if there is one. */
-export function compileJsonPath(query: string, ignoresCase: boolean): (text: string) => boolean {
+/** Returns a test of whether the path finds something that passes its comparison. It gives null for a text that is not JSON. */
+export function compileJsonPath(query: string, ignoresCase: boolean): (text: string) => boolean | null {
   let rest = query.trim();
   if (!rest.startsWith('$')) throw wrong('must begin with $');
   rest = rest.slice(1);
@@ -21,7 +21,7 @@ export function compileJsonPath(query: string, ignoresCase: boolean): (text: str
   const passes = rest === '' ? () => true : comparisonOf(rest.trim(), ignoresCase);
   return (text) => {
     const root = parsed(text);
-    if (root === undefined) return false;
+    if (root === undefined) return null;
     const found = steps.reduce(select, [root]);
     // A reviver makes parsing several times slower.
     return (found.some(isRounded) ? steps.reduce(select, [JSON.parse(text, exactly)]) : found).some(passes);

@@ -10,7 +10,7 @@ import { compileJsonPath } from './json_path.ts';
 type Query = Pick<RecordChoice, 'query' | 'syntax' | 'within' | 'ignoreCase'>;
 
 /** Returns a test of records, which gives null for one that is too costly. Throws if the query is wrong. */
-export function matcherOf(query: Query): (parts: Parts) => boolean | null {
+export function matcherOf(query: Query, warn?: (sentence: string) => void): (parts: Parts) => boolean | null {
   const { within, syntax } = query;
   if (query.query === '') return () => true;
   let compiled = compile(query);
@@ -21,7 +21,12 @@ export function matcherOf(query: Query): (parts: Parts) => boolean | null {
       value: within === 'all' || within === 'value' ? parts.value : null,
       headers: within === 'all' || within === 'headers' ? parts.headers : [],
     };
-    const has = (bytes: Uint8Array | null): boolean => bytes !== null && compiled.finds(decode(bytes));
+    const has = (bytes: Uint8Array | null): boolean => {
+      const isFound = bytes !== null && compiled.finds(decode(bytes));
+      // Beside a value, keys and headers are seldom JSON.
+      if (isFound === null && bytes === (within === 'key' ? parts.key : parts.value)) warn?.(NOT_JSON);
+      return isFound === true;
+    };
     const matches = (): boolean =>
       has(searched.key) || has(searched.value) || searched.headers.some(({ key, value }) => has(key) || has(value));
     const bytes = sizeOf(searched) + searched.headers.length;
@@ -60,7 +65,7 @@ export function skimmerOf(query: Query): (record: Pick<RecordWalker, 'bytes' | '
 const isAsciiText = ({ syntax, query }: Query): boolean => syntax === 'text' && /^[ -~]+$/.test(query);
 
 /** `size` is the most steps for each byte. */
-function compile({ query, syntax, ignoreCase }: Query): { size: number; finds(text: string): boolean } {
+function compile({ query, syntax, ignoreCase }: Query): { size: number; finds(text: string): boolean | null } {
   if (syntax === 'json') return { size: query.length, finds: compileJsonPath(query, ignoreCase) };
   if (syntax === 'text') {
     const lower = folded(query);
@@ -93,6 +98,7 @@ const asUtf8 = (bytes: Uint8Array): string => decoder.decode(bytes);
 const asJson = (bytes: Uint8Array): string => asUtf8(bytes[0] === 0 ? bytes.subarray(SCHEMA_PREFIX_BYTES) : bytes);
 const asLatin1 = ({ buffer, byteOffset, length }: Uint8Array): string =>
   Buffer.from(buffer, byteOffset, length).toString('latin1');
+const NOT_JSON = 'some records are not valid JSON, so no path matches them; search them as text';
 const SCHEMA_PREFIX_BYTES = 5;
 const SKIMMED_BYTES = 16 * 1024;
 const RECORD_MS_MAX = 250;

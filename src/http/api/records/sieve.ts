@@ -57,7 +57,7 @@ export class Sieve {
     this.#pace = pace;
     this.#signal = signal;
     this.#holdBatch = heldBatch(memory, principal, signal);
-    this.#matches = quota.charge(() => matcherOf(choice));
+    this.#matches = quota.charge(() => matcherOf(choice, this.warn));
     this.#needsHeaders = choice.query !== '' && (choice.within === 'all' || choice.within === 'headers');
     this.#lacksText = skimmerOf(choice);
   }

@@ -79,3 +79,10 @@ test('a record that is too costly is given up, and the next one is searched', ()
   equal(matches(record('a')), false);
   equal(matcher('$.a', { syntax: 'json' })(record(`"${'a'.repeat(3_000_000)}"`)), null);
 });
+
+test('a JSON path warns of a value that it cannot read, but not of a plain key', () => {
+  let warnings = 0;
+  const matches = matcherOf({ query: '$.id', syntax: 'json', within: 'all', ignoreCase: false }, () => warnings++);
+  deepEqual([matches(record('{}')), warnings], [false, 0]);
+  deepEqual([matches(record('{"id":7,"mean":NaN}')), warnings], [false, 1]);
+});
