@@ -23,6 +23,11 @@ export function jsonLine(record: Pick<TopicRecord, 'key' | 'value' | 'headers'> 
   );
 }
 
+/** Whether two reads of one offset seem to be of the same record. Its topic may have been created again in between. */
+export function isSameRecord(record: TopicRecord, seen: Pick<TopicRecord, 'timestampMs' | 'sizeBytes'>): boolean {
+  return record.timestampMs === seen.timestampMs && record.sizeBytes === seen.sizeBytes;
+}
+
 /** Indents JSON by its tokens, so that every digit, escape and repeated key stays. Returns null for another text. */
 export function indentedJson(text: string): string | null {
   try {

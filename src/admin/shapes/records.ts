@@ -90,4 +90,10 @@ export const newRecord = v.object({
 export type NewRecord = v.InferOutput<typeof newRecord>;
 
 /** POST /topics/:topic/records/resend. The path names the topic that gets the copy. */
-export const recordCopy = v.object({ topic: topicName, partition: v.optional(index), source: recordPlace });
+export const recordCopy = v.object({
+  topic: topicName,
+  partition: v.optional(index),
+  source: recordPlace,
+  /** What the user has seen at that place. A topic that was created again since then has another record there. */
+  seen: v.optional(v.pick(topicRecord, ['timestampMs', 'sizeBytes'])),
+});

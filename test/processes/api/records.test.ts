@@ -157,6 +157,8 @@ describe('records in the API', { timeout: 2 * hangLimitMs, skip: skipOnKafka }, 
     deepEqual((await live.next()).value!.records, []);
     await api.ask('POST', '/topics/mixed/records', { key: binary, value: text('{"id":9223372036854775806}') });
     const source = await api.ask<RecordPlace>('POST', '/topics/mixed/records', sent);
+    const stale = { source, seen: { timestampMs: 1, sizeBytes: 1 } };
+    await rejects(api.ask('POST', '/topics/mixed/records/resend', stale), /has another record now/);
     await api.ask('POST', '/topics/mixed/records/resend', { source });
     await fill('mixed', [
       jsonLine(await api.get(`/topics/mixed/record?partition=${source.partition}&offset=${source.offset}`)),

@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 
 import { jsonLine, typedContent } from '../../../admin/records/content_forms.ts';
-import type { Content, NewRecord, RecordPlace } from '../../../admin/shapes/records.ts';
+import type { Content, NewRecord, TopicRecord } from '../../../admin/shapes/records.ts';
 import { Change } from '../../parts/change.tsx';
 import type { CommandLine } from '../../parts/command.tsx';
 import { Choice, Field, numberIn, useForm } from '../../parts/fields.tsx';
@@ -65,7 +65,8 @@ function commandOf(form: typeof BLANK): Pick<CommandLine, 'input' | 'options'> {
 
 const linesOf = (text: string): string[] => text.split('\n').filter((line) => line.trim() !== '');
 
-export function SendAgain({ topic, partition, offset }: RecordPlace): VNode {
+export function SendAgain({ topic, record }: { topic: string; record: TopicRecord }): VNode {
+  const { partition, offset, timestampMs, sizeBytes } = record;
   const [form, bind] = useForm({ topic });
   const target = form.topic.trim();
   const isSame = target === topic;
@@ -74,7 +75,11 @@ export function SendAgain({ topic, partition, offset }: RecordPlace): VNode {
     operands: [topic],
     options: { partition, offset, 'until-offset': offset + 1, output: 'json' },
   };
-  const body = { partition: isSame ? partition : undefined, source: { topic, partition, offset } };
+  const body = {
+    partition: isSame ? partition : undefined,
+    source: { topic, partition, offset },
+    seen: { timestampMs, sizeBytes },
+  };
   return (
     <Change
       title={`Send offset ${offset} again`}

@@ -1,6 +1,6 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
 
-import { jsonLine } from '../../../admin/records/content_forms.ts';
+import { isSameRecord, jsonLine } from '../../../admin/records/content_forms.ts';
 import type { FoundRecords, SearchProgress, TopicRecord } from '../../../admin/shapes/records.ts';
 import { get, stream, topicPath } from '../../state/api.ts';
 
@@ -76,8 +76,7 @@ export async function exportRecords(topic: string, records: readonly TopicRecord
   for (const record of records.toSorted((one, other) => one.partition - other.partition || one.offset - other.offset)) {
     const { partition, offset, isCut } = record;
     const whole = isCut ? await get<TopicRecord>(`${topicPath(topic)}/record`, { partition, offset }) : record;
-    // The topic may have been created again since the list was read.
-    if (whole.timestampMs !== record.timestampMs || whole.sizeBytes !== record.sizeBytes) {
+    if (!isSameRecord(whole, record)) {
       throw new Error(`offset ${offset} of partition ${partition} has another record now; press Show first`);
     }
     lines.push(`${jsonLine(whole)}\n`);

@@ -36,11 +36,7 @@ export function OneRecord({ topic, place }: { topic: string; place: string }): V
         <a ref={back} href={linkWith({ record: undefined, key: undefined, value: undefined })}>
           ‹ Back to the records
         </a>
-        {query.data && (
-          <Opens dialog={<SendAgain topic={topic} partition={query.data.partition} offset={query.data.offset} />}>
-            Send again
-          </Opens>
-        )}
+        {query.data && <Opens dialog={<SendAgain topic={topic} record={query.data} />}>Send again</Opens>}
       </div>
       <Loaded query={query}>
         {(record) => (

@@ -1,5 +1,7 @@
 import { availableParallelism } from 'node:os';
 
+import { AdminError } from '../../../admin/admin_error.ts';
+import { isSameRecord } from '../../../admin/records/content_forms.ts';
 import {
   foundRecords,
   newRecord,
@@ -88,8 +90,12 @@ export function recordRoutes(host: ApiHost): ApiRoute[] {
       summary: 'Produce a copy of the key, value and headers of a stored record',
       input: recordCopy,
       output: recordPlace,
-      async respond({ user: { cluster }, input: { source, ...target }, signal }) {
-        const { key, value, headers } = await readRecord(cluster, source, pages, signal);
+      async respond({ user: { cluster }, input: { source, seen, ...target }, signal }) {
+        const record = await readRecord(cluster, source, pages, signal);
+        if (seen !== undefined && !isSameRecord(record, seen)) {
+          throw new AdminError('conflict', `offset ${source.offset} has another record now, so nothing was sent`);
+        }
+        const { key, value, headers } = record;
         return sendRecord(cluster, { ...target, key, value, headers }, quotas);
       },
     }),
