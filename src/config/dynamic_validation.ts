@@ -1,8 +1,10 @@
 import type { ConfigKey } from './config_key.ts';
+import { LISTENER_KEYS } from './dynamic_config.ts';
 import type { DynamicConfigs } from './dynamic_configs.ts';
 import { findDynamicKey, findNodeKey } from './keys.ts';
 import { isLoginKey, readListenerKey } from './listener_keys.ts';
 import type { NodeConfig, WrittenConfig } from './node_config.ts';
+import { findWritten } from './replica_defaults.ts';
 import { resolveConfig, type ResolvedConfig } from './resolve.ts';
 import { UnreadableFile } from './secrets.ts';
 import { InvalidValue, parseConfigValue, quoted, type ConfigValue } from './value.ts';
@@ -62,6 +64,9 @@ export function combinationProblem(
   before: DynamicConfigs,
   after: DynamicConfigs,
 ): string | null {
+  for (const [name, text] of after.node) {
+    if (exceedsListeners(written, name, text) && before.node.get(name) !== text) return FIXED_LISTENERS;
+  }
   const present = resolved(written, before);
   const changed = resolved(written, after);
   const error = changed.errors.find((one) => !present.errors.includes(one));
@@ -70,8 +75,21 @@ export function combinationProblem(
     return 'With max.connections=0, nobody could connect to undo it. To lift the limit, remove the config.';
   }
   if (hasSameListeners(present, changed) && !changesLogins(present, before, after)) return null;
-  return 'Millrace cannot change its listeners at run time. Change the start file and restart the node.';
+  return FIXED_LISTENERS;
 }
+
+const FIXED_LISTENERS = 'Millrace cannot change its listeners at run time. Change the start file and restart the node.';
+
+/**
+ * Whether a list of listeners is too long to mean those of the start file. Such a list is not checked: each listener reads all
+ * configs, and the error about each element repeats the whole list.
+ */
+function exceedsListeners(written: readonly WrittenConfig[], name: string, text: string): boolean {
+  if (!LISTENER_KEYS.includes(name)) return false;
+  return text.length > (findWritten(written, name)?.text?.length ?? 0) + FURTHER_CHARACTERS_MAX;
+}
+
+const FURTHER_CHARACTERS_MAX = 1000;
 
 /** Whether the change would close the listeners of all controllers, or the only listener of this broker. */
 function locksOut({ values }: ResolvedConfig, before: DynamicConfigs, after: DynamicConfigs): boolean {
@@ -93,7 +111,9 @@ function resolved(written: readonly WrittenConfig[], { cluster, node }: DynamicC
   ];
   const commandLine = layers.flatMap(([place, layer]) =>
     [...layer].flatMap(([name, text]) =>
-      text === null ? [] : [{ name, text, isSecret: false, origin: { kind: 'command line', place } as const }],
+      text === null || exceedsListeners(written, name, text)
+        ? []
+        : [{ name, text, isSecret: false, origin: { kind: 'command line', place } as const }],
     ),
   );
   const secrets = { variable: () => undefined, readText: () => new UnreadableFile('') };

@@ -228,6 +228,7 @@ function isMistakeOfNoListener(
   { text }: ConfigEntry,
   written: ReadonlyMap<string, ConfigEntry>,
 ): boolean {
+  if (!listener.includes('.') || !(parseConfigValue(base, text) instanceof InvalidValue)) return false;
   const names = ['listener.security.protocol.map', 'controller.listener.names'].flatMap(
     (key) =>
       written
@@ -235,7 +236,7 @@ function isMistakeOfNoListener(
         ?.text.toLowerCase()
         .split(/[\s,:]+/) ?? [],
   );
-  return listener.includes('.') && !names.includes(listener) && parseConfigValue(base, text) instanceof InvalidValue;
+  return !names.includes(listener);
 }
 
 function defaultValue(key: ConfigKey): StoredConfig['value'] {

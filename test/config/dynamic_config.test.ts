@@ -251,6 +251,11 @@ suite('validation of dynamic configs', () => {
     match(combination({ 'log.retention.ms': '0' })!, /must be at least 1/);
     match(combination({ listeners: 'PLAINTEXT://127.0.0.1:9999' })!, /cannot change its listeners at run time/);
     equal(combination({ listeners: 'PLAINTEXT://127.0.0.1:9092', 'max.connections.per.ip.overrides': 'a:5' }), null);
+    for (const name of ['listeners', 'listener.security.protocol.map']) {
+      const long = { [name]: Array.from({ length: 5000 }, (_, at) => `${at}:`).join() };
+      match(combination(long)!, /^Millrace cannot change its listeners/);
+      equal(combination({ ...long, 'log.retention.ms': '5' }, long), null);
+    }
     // A wrong config that is already stored does not prevent other changes.
     equal(combination({ listeners: 'nonsense', 'log.retention.ms': '5' }, { listeners: 'nonsense' }), null);
   });
