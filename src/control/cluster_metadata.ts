@@ -102,6 +102,8 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
   #snapshots: MetadataSnapshots | null = null;
   readonly #committedMetadata: CommittedMetadata;
   #isKnown = false;
+  /** True while `configured` is due. It reads all configs, so it is not called for each record. */
+  #haveConfigsChanged = false;
   /** `nextMs` after the last step of the quorum. */
   #dueMs = Infinity;
   readonly #reports: LeaderReports;
@@ -318,17 +320,23 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
       if (problem !== null) return this.#fail(problem);
       this.observer?.applied(this.#isKnown ? 'snapshot' : 'start');
       this.#isKnown = true;
-      this.configured();
+      this.#configure();
       this.#reportLeader();
     } else {
       const problem = metadata.advance(highWatermark);
       if (problem !== null) return this.#fail(problem);
+      if (this.#haveConfigsChanged) this.#configure();
       this.#options.counters.add(counter.uncleanElections, this.#uncleanElections.report());
       this.observer?.applied('records');
     }
     this.#controller!.committed(highWatermark);
     if (this.kraftVersion > 0 && this.committedVoters !== null) this.#place!.check(this.committedVoters);
     this.changed();
+  }
+
+  #configure(): void {
+    this.#haveConfigsChanged = false;
+    this.configured();
   }
 
   #stepped(): void {
@@ -410,7 +418,7 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
   topicConfigured(_topic: TopicImage): void {}
 
   brokerConfigured(name: string): void {
-    if (name === CLUSTER_DEFAULT || name === String(this.#options.config.nodeId)) this.configured();
+    if (name === CLUSTER_DEFAULT || name === String(this.#options.config.nodeId)) this.#haveConfigsChanged = true;
   }
 
   brokersChanged(): void {

@@ -6,9 +6,15 @@ import { ControlThread } from '../../src/control/control_thread.ts';
 import { startMember } from '../../src/control/seeds/joiner/joining_start.ts';
 import type { Network } from '../../src/port/network.ts';
 import type { Threads } from '../../src/port/threads.ts';
+import {
+  incrementalAlterConfigsRequest,
+  incrementalAlterConfigsResponse,
+} from '../../src/protocol/schema/44_incremental_alter_configs.ts';
+import { SmallNode } from '../shard/small_node.ts';
 import { ClusterNodes } from '../simulation/cluster_nodes.ts';
 import { steadyDisk } from '../simulation/ports/disk_faults.ts';
 import { Internet, steadyNetwork } from '../simulation/ports/internet.ts';
+import { SimBackground } from '../simulation/ports/sim_background.ts';
 import { drawProcessOptions } from '../simulation/options.ts';
 import { configOf, product, roomySettings } from '../simulation/product.ts';
 import { SimNode, type NodeProgram } from '../simulation/sim_node.ts';
@@ -96,4 +102,20 @@ test('a node forms no cluster after its search was ended', () => {
     return world.runUntil(() => hasFormed, MINUTE_MS);
   };
   assert.deepEqual([forms(nothing), forms((end) => end())], [true, false]);
+});
+
+test('control applies a change of many broker configs once', (t) => {
+  const node = new SmallNode({});
+  const resize = t.mock.method(SimBackground.prototype, 'resize');
+  const configs = ['a', 'b', 'background.threads'].map((name) => ({ name, configOperation: 0, value: '7' }));
+  const alter = { request: incrementalAlterConfigsRequest, response: incrementalAlterConfigsResponse, version: 1 };
+  const { responses } = node.ask(alter, {
+    resources: [{ resourceType: 4, resourceName: '', configs }],
+    validateOnly: false,
+  });
+  assert.equal(responses[0]!.errorMessage, null);
+  assert.deepEqual(
+    resize.mock.calls.map((call) => call.arguments),
+    [[7]],
+  );
 });

@@ -143,13 +143,14 @@ export class ConfigChanges {
 
   #configsOf({ image, columns }: DecidedState, rights: Rights): ConfigManager {
     const { nodeId, written } = this.#config;
+    let topicDefaults: TopicConfig | undefined;
     return new ConfigManager({
       rights,
       configs: image.configs,
       validation: new ConfigValidation({
         nodeId,
         isRegistered: (id) => image.cluster.brokers.has(id),
-        topicDefaults: () => this.#topicDefaults(image),
+        topicDefaults: () => (topicDefaults ??= this.#topicDefaults(image)),
         nodeValue: (name) => presentValue(name, written, image.configs.ofBroker(nodeId)),
         written,
         tlsProblem: (before, after) => dynamicTlsProblem(this.#config, before, after, this.#ports.network),
