@@ -83,12 +83,16 @@ export function compileReplacement(
     if (name !== undefined) {
       if (!(name in (groups.groups ?? {}))) return new InvalidValue(`refers to ${token}, which its pattern lacks`);
       parts.push({ group: name });
+    } else if (token === '$') {
+      // Kafka refuses each client then. Taken as text, `$name` would make all of them one user.
+      return new InvalidValue(`has a $ without a group in '${replacement}'; write $1, \${name}, or \\$ for the sign`);
     } else if (digits === undefined) {
       parts.push(escaped ?? token);
     } else {
-      // As in Java, the number is the longest that names a group. Without any, Kafka keeps the text.
+      // As in Java, the number is the longest that names a group. Without any, Kafka keeps the text if there are other groups.
       let length = digits.length;
       while (length > 0 && Number(digits.slice(0, length)) >= groups.length) length--;
+      if (length === 0 && groups.length === 1) return new InvalidValue(`refers to ${token}, which its pattern lacks`);
       if (length === 0) missingGroup ??= token;
       parts.push(length === 0 ? '$' : { group: Number(digits.slice(0, length)) }, digits.slice(length));
     }

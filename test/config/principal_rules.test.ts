@@ -33,6 +33,14 @@ test('a rule that would mean something else than in Java is refused', () => {
   assert.match(userOf('RULE:a/${b}/', 'a')!, /which its pattern lacks/);
 });
 
+test('a replacement that fails in Java is refused, and does not give all clients one name', () => {
+  for (const replacement of ['$cn', '$(1)', '$', '$$1']) {
+    assert.match(userOf(`RULE:CN=(?<cn>.*)/${replacement}/`, 'CN=ann')!, /has a \$ without a group/, replacement);
+  }
+  assert.match(userOf('RULE:CN=.*/$1/', 'CN=ann')!, /refers to \$1, which its pattern lacks/);
+  assert.equal(userOf('RULE:CN=.*/$0/', 'CN=ann'), 'CN=ann');
+});
+
 test('a rule is refused if it takes a group from within a repetition, which only Java remembers', () => {
   const parts = '(?:CN=(?<name>[^,(]+),?|OU=([^,]+),?)';
   for (const rule of [`${parts}+/$1`, `${parts}*?/$2`, `(${parts}){1,9}/\${name}`]) {
