@@ -16,7 +16,7 @@ export function jsonLine(record: Pick<TopicRecord, 'key' | 'value' | 'headers'> 
     JSON.stringify({
       partition,
       offset,
-      timestampMs: timestampMs ?? undefined,
+      timestampMs: timestampMs === null ? -1 : timestampMs,
       ...pair(record),
       headers: headers.map(pair),
     }),

@@ -1,5 +1,6 @@
-import { throws } from 'node:assert/strict';
+import { equal, throws } from 'node:assert/strict';
 import { test } from 'node:test';
+import { jsonLine } from '../../../src/admin/records/content_forms.ts';
 import { parseJsonRecord } from '../../../src/tools/records/record_json.ts';
 
 test('a line is refused if a part of it would be lost or changed', () => {
@@ -22,4 +23,9 @@ test('a line is refused if a part of it would be lost or changed', () => {
   for (const [line, why] of Object.entries(cases)) {
     throws(() => parseJsonRecord(Buffer.from(line, 'latin1')), why, line);
   }
+});
+
+test('an export of the console gives no time to a record that has none', () => {
+  const line = jsonLine({ key: null, value: null, headers: [], timestampMs: null });
+  equal(parseJsonRecord(Buffer.from(line))!.timestampMs, -1);
 });
