@@ -12,7 +12,7 @@ import {
   incrementalAlterConfigsResponse,
 } from '../protocol/schema/44_incremental_alter_configs.ts';
 import { accepted, AdminError, orFailure } from './admin_error.ts';
-import { fencedNodes, registeredBroker } from './brokers.ts';
+import { fencedNodes, gatherFromBrokers, registeredBroker } from './brokers.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { checkedName } from './partitions.ts';
 import type { ChangedConfigs, ConfigChange, ConfigEntry } from './shapes/configs.ts';
@@ -52,8 +52,9 @@ export async function alterConfigs(
   const isDefault = 'nodeId' in owner && owner.nodeId === null;
   const teller = isDefault ? { nodeId: (await cluster.metadata([])).brokers[0]?.nodeId ?? null } : owner;
   const before = await orFailure(describeConfigs(cluster, teller));
+  const overridden = isDefault ? await overrideWarnings(cluster, [...set, ...unset]) : [];
   await writeConfigs(cluster, owner, change);
-  if (before instanceof AdminError) return { set, unset, dryRun, warnings: [] };
+  if (before instanceof AdminError) return { set, unset, dryRun, warnings: overridden };
   const names = new Set(before.map(({ name }) => name));
   // Brokers list this default only while it is set.
   if ('nodeId' in owner) names.add(STORED_REPLICAS_KEY);
@@ -68,7 +69,17 @@ export async function alterConfigs(
   // Other brokers than the one that was asked can have other listeners.
   const listeners = isDefault ? null : before.find(({ name }) => name === 'listeners')?.value;
   if (listeners) warnings.push(...listenerWarnings(set, listeners));
-  return { set, unset, dryRun, warnings };
+  return { set, unset, dryRun, warnings: [...warnings, ...overridden] };
+}
+
+/** Warns of running brokers that ignore a new default. One with a shorter retention would go on deleting records. */
+async function overrideWarnings(cluster: ClusterClient, names: readonly string[]): Promise<string[]> {
+  const ofBroker = async (nodeId: number): Promise<string[]> =>
+    (await describeConfigs(cluster, { nodeId }))
+      .filter(({ name, source }) => source === 'broker' && names.includes(name))
+      .map(({ name }) => `broker ${nodeId} keeps its own ${name}; to apply the default, unset it for that broker`);
+  const gathered = await orFailure(gatherFromBrokers(cluster, ofBroker));
+  return gathered instanceof AdminError ? [] : gathered.answers.flat();
 }
 
 /** Warns of configs with the prefix of a listener that is not in `listeners`, the value of that config. */

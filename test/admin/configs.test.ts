@@ -1,12 +1,13 @@
 import { deepEqual } from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ClusterClient } from '../../src/admin/cluster_client.ts';
+import { ClusterClient } from '../../src/admin/cluster_client.ts';
 import { alterConfigs } from '../../src/admin/configs.ts';
 
-test('a change warns of a mistyped name, but not of one that brokers list only while it is set', async () => {
+test('a change warns of a mistyped or overridden name, but not of one that brokers list only while it is set', async () => {
   const configs = [
     { name: 'default.replication.factor', value: '1', configSource: 5 },
     { name: 'listeners', value: 'A://:1, B://:2', configSource: 4 },
+    { name: 'log.retention.ms', value: '1', configSource: 2 },
   ];
   const cluster = {
     metadata: () => Promise.resolve({ brokers: [{ nodeId: 1 }] }),
@@ -15,6 +16,10 @@ test('a change warns of a mistyped name, but not of one that brokers list only w
     askAny: () => Promise.resolve({ errorCode: 0, brokers: [{ brokerId: 1, isFenced: false }] }),
     ask: () => Promise.resolve({ results: [{ errorCode: 0, configs }], responses: [{ errorCode: 0 }] }),
   } as unknown as ClusterClient;
+  Object.setPrototypeOf(cluster, ClusterClient.prototype);
+  deepEqual((await alterConfigs(cluster, { nodeId: null }, { set: { 'log.retention.ms': '-1' } })).warnings, [
+    'broker 1 keeps its own log.retention.ms; to apply the default, unset it for that broker',
+  ]);
   const set = { 'millrace.default.replication.factor': '2', 'leader.replication.throttled.rate': '1', nonsense: '1' };
   const { warnings } = await alterConfigs(cluster, { nodeId: null }, { set });
   deepEqual(warnings, ['the broker lists no config nonsense, so this may have no effect']);

@@ -1,7 +1,7 @@
 /** The settings of a topic, a group or a broker. Values stay text, so that 64-bit numbers keep every digit. */
 import type { VNode } from 'preact';
 
-import type { ConfigChange, ConfigEntry } from '../../admin/shapes/configs.ts';
+import type { ChangedConfigs, ConfigChange, ConfigEntry } from '../../admin/shapes/configs.ts';
 import { Change } from '../parts/change.tsx';
 import { Opens } from '../parts/dialog.tsx';
 import { Choice, Field, useForm } from '../parts/fields.tsx';
@@ -66,6 +66,12 @@ function EditSetting({ entry, noun, owner }: Owner & { entry: ConfigEntry }): VN
   const change: ConfigChange = isSet ? { set: { [name]: value } } : { unset: [name] };
   const path = all ? '/cluster/configs' : `/${noun}s/${pathSegment(owner)}/configs`;
   const mayDelete = /retention|cleanup\.policy/.test(name);
+  async function save(): Promise<void> {
+    const [target, body] = noun === 'group' ? ['/group/configs', { id: owner, ...change }] : [path, change];
+    const { warnings } = await send<ChangedConfigs>('PATCH', target, body);
+    // A toast would be gone before the user has read it.
+    if (warnings.length > 0) throw new Error(`Saved, but ${warnings.join('; ')}`);
+  }
   return (
     <Change
       title={`Edit ${name}`}
@@ -76,9 +82,7 @@ function EditSetting({ entry, noun, owner }: Owner & { entry: ConfigEntry }): VN
         operands: all ? [] : [owner],
         options: { all, [action]: isSet ? `${name}=${isSensitive ? 'SECRET' : value}` : name },
       }}
-      run={() =>
-        noun === 'group' ? send('PATCH', '/group/configs', { id: owner, ...change }) : send('PATCH', path, change)
-      }
+      run={save}
       done={`Saved ${name}`}
     >
       {mayDelete && <p>Records that the new value does not keep are deleted for good.</p>}
