@@ -4,7 +4,7 @@ import { committedOffsets, mayHideOffsets } from './group_offsets.ts';
 import { findGroup } from './groups.ts';
 import { epochEnds } from './offset_epochs.ts';
 import { offsetsAt } from './offsets.ts';
-import { chosenPartitions, comparePartitions, existingTopics, partitionName } from './partitions.ts';
+import { chosenPartitions, comparePartitions, existingTopics, partitionName, partitionsText } from './partitions.ts';
 import type { ResetPlan, ResetRequest } from './shapes/groups.ts';
 import type { TopicPartition } from './shapes/topics.ts';
 
@@ -73,7 +73,24 @@ export async function planReset(cluster: ClusterClient, { id, to, topics }: Rese
   const warnings = isPartial
     ? [`this leaves out any offsets of group ${sourceId} in topics that you may not describe`]
     : [];
+  if (topics === undefined) warnings.push(...scopeWarnings(to, own, offsets));
   return { id, members: group?.members.length ?? 0, offsets, warnings };
+}
+
+/** Warns where a reset without topics covers other partitions than the group has, so that a replay would lack records. */
+function scopeWarnings(
+  to: ResetRequest['to'],
+  own: readonly TopicPartition[],
+  planned: ResetPlan['offsets'],
+): string[] {
+  const covered = new Set(planned.map(partitionName));
+  const kept = own.filter((one) => !covered.has(partitionName(one)));
+  if (to.kind === 'group' && kept.length > 0) {
+    return [`group ${to.id} has no offset in ${partitionsText(kept)}, so nothing changes there`];
+  }
+  const skipped = planned.filter(({ committed, offset, startOffset }) => committed === null && offset > startOffset);
+  if (to.kind !== 'offset' || skipped.length === 0) return [];
+  return [`this also skips records of ${partitionsText(skipped)}, where the group has no offset yet`];
 }
 
 /** Returns each chosen partition once, in order. Rejects if one does not exist. */

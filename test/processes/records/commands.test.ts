@@ -327,6 +327,16 @@ describe('consume in a group', { timeout: hangLimitMs }, () => {
     equal(await member.stop(), 'early\nlate\n');
   });
 
+  test('a reset warns of partitions in which a replay would lack records', async () => {
+    const cli = new CommandRunner(server());
+    await client.createTopic('replayed', 2);
+    await produce('replayed -p 1', 'unread');
+    await cli.expect('group reset narrow -t replayed:0 --to-earliest -y');
+    await cli.expect('group reset wide -t replayed --to-latest -y');
+    await cli.expect('group reset narrow --to-offset 1 --dry-run', /also skips records of replayed-1/);
+    await cli.expect('group reset wide --to-group narrow --dry-run', /narrow has no offset in replayed-1/);
+  });
+
   test('shares the partitions with kcat, and takes them back', { skip: skipKcat }, async () => {
     await client.createTopic('shared', 2);
     const send = (value: string): Promise<string> =>
