@@ -11,7 +11,7 @@ import {
   patchTimestamp,
   readFacts,
 } from '../protocol/record_batch.ts';
-import { FROM_COORDINATOR, FROM_EARLY_CLIENT, type AppendOrigin } from './append_origin.ts';
+import { FROM_CLIENT, FROM_COORDINATOR, FROM_EARLY_CLIENT, type AppendOrigin } from './append_origin.ts';
 import { AppendQueue, rejected, type AppendSink } from './append_queue.ts';
 import { AwaitedDeletions, type Deleted } from './awaited_deletions.ts';
 import { mayBeSplit } from './batch_validation.ts';
@@ -256,7 +256,8 @@ export class LeaderPartition implements IsrProposer {
     const { validation } = this.#tools;
     const flaw = validation.check(memory, start, end, this.#config, config.segmentBytes, wallMs);
     if (flaw !== ErrorCode.NONE) {
-      if (mayBeSplit(flaw, memory.view, start)) this.log.producers.awaitRetry(memory.view, start, end);
+      const comesAgain = origin !== FROM_CLIENT && mayBeSplit(flaw, memory.view, start);
+      if (comesAgain) this.log.producers.awaitRetry(memory.view, start, end);
       return rejected(sink, ref, at, flaw, logStartOffset, this.#leaveRecordErrors(memory, start));
     }
     const verdict = origin === FROM_COORDINATOR ? ErrorCode.NONE : this.#checkProducer(memory.view, start, origin);
@@ -273,8 +274,9 @@ export class LeaderPartition implements IsrProposer {
     const { producers } = this.log;
     const { isTransactional } = this.#tools.validation.facts;
     const isNewLeader = this.leaderEpoch > 0 && this.#tools.replication.nowMs() < this.#takeoverEndMs;
+    const mayOvertake = isNewLeader && !isTransactional && origin !== FROM_CLIENT;
     // After OUT_OF_ORDER_SEQUENCE_NUMBER, librdkafka would take a new epoch, and could store other batches twice.
-    if (isNewLeader && !isTransactional && producers.holdBack(view, start)) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
+    if (mayOvertake && producers.holdBack(view, start)) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     if (origin === FROM_EARLY_CLIENT && producers.beginsInTheMiddle(view, start, 0)) {
       return ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER;
     }

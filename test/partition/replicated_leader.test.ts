@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { FROM_CLIENT, FROM_OVERTAKING_CLIENT } from '../../src/partition/append_origin.ts';
 import type { FollowerFetch } from '../../src/partition/followers.ts';
 import { ErrorCode } from '../../src/protocol/errors.ts';
 import { inArena, makeBatch } from '../log/batches.ts';
@@ -260,8 +261,8 @@ test('I18: a dead broker costs its idle partitions nothing, and its replicas joi
 const TAKEOVER_MS = 360_000;
 
 /** Sends one record of an idempotent producer. Returns the error code. */
-function send(shard: LeaderMachine, baseSequence: number, id = 7): number | undefined {
-  const { ref } = shard.append(-1, { producer: { id, epoch: 0, baseSequence } });
+function send(shard: LeaderMachine, baseSequence: number, id = 7, origin = FROM_CLIENT): number | undefined {
+  const { ref } = shard.append(-1, { producer: { id, epoch: 0, baseSequence } }, origin);
   shard.leader.commit();
   fetch(shard, 2, shard.log.logEndOffset);
   return shard.answerOf(ref)?.errorCode;
@@ -296,7 +297,8 @@ test('a log awaits the lowest rejected sequence, of the last 256 unknown produce
 test('a new leader lets no unknown producer overtake a batch that is still on its way to the former one', () => {
   const shard = leaderOfThree([1, 2]);
   const { NONE, NOT_LEADER_OR_FOLLOWER } = ErrorCode;
-  const sendAll = (id: number, sequences: number[]): unknown[] => sequences.map((each) => send(shard, each, id));
+  const sendAll = (id: number, sequences: number[]): unknown[] =>
+    sequences.map((each) => send(shard, each, id, FROM_OVERTAKING_CLIENT));
   assert.deepEqual(sendAll(1, [0, 1]), [NONE, NONE]);
   assert.deepEqual(sendAll(2, [1, 2]), [NOT_LEADER_OR_FOLLOWER, NOT_LEADER_OR_FOLLOWER]);
   assert.deepEqual(sendAll(2, [0, 1, 2]), [NONE, NONE, NONE]);
@@ -305,10 +307,14 @@ test('a new leader lets no unknown producer overtake a batch that is still on it
   assert.deepEqual(sendAll(4, [40]), [NONE]);
 });
 
+test('a new leader accepts a forgotten producer at once if its client never overtakes a batch (I6)', () => {
+  assert.equal(send(leaderOfThree([1, 2]), 40), ErrorCode.NONE);
+});
+
 test('a new leader holds back no producer twice, however many it does not know', () => {
   const shard = leaderOfThree([1, 2]);
   const ids = Array.from({ length: 300 }, (_, id) => id);
-  const heldBack = ids.filter((id) => send(shard, 40, id) !== ErrorCode.NONE);
+  const heldBack = ids.filter((id) => send(shard, 40, id, FROM_OVERTAKING_CLIENT) !== ErrorCode.NONE);
   assert.equal(heldBack.length, 256);
-  for (const id of heldBack) assert.equal(send(shard, 40, id), ErrorCode.NONE);
+  for (const id of heldBack) assert.equal(send(shard, 40, id, FROM_OVERTAKING_CLIENT), ErrorCode.NONE);
 });

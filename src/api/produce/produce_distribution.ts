@@ -1,7 +1,7 @@
 import { youngMap } from '../../base/short_lived.ts';
 import { UNPACKED_BYTES_MAX } from '../../log/decompressor.ts';
 import type { TopicImage } from '../../metadata/topic_image.ts';
-import { FROM_CLIENT, FROM_EARLY_CLIENT } from '../../partition/append_origin.ts';
+import { FROM_CLIENT, FROM_EARLY_CLIENT, FROM_OVERTAKING_CLIENT } from '../../partition/append_origin.ts';
 import { BatchUnpacking, needsUnpacking, type UnpackingRequest } from '../../partition/batch_unpacking.ts';
 import { mayBeSplit } from '../../partition/batch_validation.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
@@ -213,6 +213,7 @@ export class ProduceDistribution implements UnpackingRequest, PausedRequest {
       return true;
     }
     if (this.#origin === FROM_CLIENT && this.#followsEarlyBatch(request)) this.#origin = FROM_EARLY_CLIENT;
+    if (this.#origin === FROM_CLIENT && isOvertakingClient(request)) this.#origin = FROM_OVERTAKING_CLIENT;
     const host = this.#host;
     const { recordsStart, recordsEnd } = walker;
     // The template's error code is NONE. Until the outcome is known it must be REQUEST_TIMED_OUT.
@@ -388,8 +389,8 @@ export class ProduceDistribution implements UnpackingRequest, PausedRequest {
       this.#shared.rejections.note(request, this.#host, this.#topic!.name, message);
     }
     const { view, recordsStart } = this.#walker;
-    const comesAgain = errorCode === ErrorCode.REQUEST_TIMED_OUT || mayBeSplit(errorCode, view, recordsStart);
-    if (comesAgain) this.#awaitRetry(request);
+    const comesInParts = isOvertakingClient(request) && mayBeSplit(errorCode, view, recordsStart);
+    if (comesInParts || errorCode === ErrorCode.REQUEST_TIMED_OUT) this.#awaitRetry(request);
     this.#countRejection();
     const row = new RowSnapshot();
     const logStartOffset = this.#host.table.snapshot(this.#slot, row) ? row.logStartOffset : -1;
@@ -422,6 +423,14 @@ export class ProduceDistribution implements UnpackingRequest, PausedRequest {
 
 const unknownTopic = ({ apiVersion }: Request): ErrorCode =>
   apiVersion >= TOPIC_IDS_FROM ? ErrorCode.UNKNOWN_TOPIC_ID : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+
+/**
+ * Returns whether the client sends later batches while an earlier one is at the former leader, or is being split. Others must not be
+ * rejected as a precaution: kafkajs can lose records in any retry, and aiokafka never sends a batch again that was too large.
+ */
+function isOvertakingClient({ origin }: Request): boolean {
+  return origin.software?.name === 'apache-kafka-java';
+}
 
 const WITHOUT_LEADER: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,

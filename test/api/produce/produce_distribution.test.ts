@@ -9,6 +9,7 @@ import { CODEC_LZ4, CODEC_ZSTD } from '../../../src/protocol/record_batch.ts';
 import { produceRequest, produceResponse, type ProduceResponse } from '../../../src/protocol/schema/00_produce.ts';
 import { fetchRequest, fetchResponse } from '../../../src/protocol/schema/01_fetch.ts';
 import { listOffsetsRequest, listOffsetsResponse } from '../../../src/protocol/schema/02_list_offsets.ts';
+import { apiVersionsRequest, apiVersionsResponse } from '../../../src/protocol/schema/18_api_versions.ts';
 import { createTopicsRequest, createTopicsResponse } from '../../../src/protocol/schema/19_create_topics.ts';
 import { deleteTopicsRequest, deleteTopicsResponse } from '../../../src/protocol/schema/20_delete_topics.ts';
 import { Requests } from '../../../src/shard/requests.ts';
@@ -18,6 +19,7 @@ import { SmallNode } from '../../shard/small_node.ts';
 import { decodeBatches, encodeBatch } from '../../simulation/clients/record_values.ts';
 import type { SimClientConnection } from '../../simulation/clients/sim_client.ts';
 
+const versions = { request: apiVersionsRequest, response: apiVersionsResponse, version: 3 };
 const creation = { request: createTopicsRequest, response: createTopicsResponse, version: 7 };
 const produce = { request: produceRequest, response: produceResponse, version: 12 };
 const fetching = { request: fetchRequest, response: fetchResponse, version: 12 };
@@ -263,6 +265,13 @@ for (const compression of ['producer', 'gzip']) {
         node.runUntil(() => outcomes.length > 0);
         return outcomes[0]!.errorCode === ErrorCode.NONE;
       };
+      assert.deepEqual([isStored(6, 0, 2), isStored(6, 2, 1)], [false, true], 'other clients do not split a batch');
+      client.send(
+        versions,
+        { clientSoftwareName: 'apache-kafka-java', clientSoftwareVersion: '4' },
+        () => {},
+        assert.fail,
+      );
       assert.deepEqual([isStored(7, 0, 2), isStored(7, 2, 1)], [false, false]);
       assert.deepEqual([isStored(7, 0, 1), isStored(7, 1, 1), isStored(7, 2, 1)], [true, true, true]);
       assert.deepEqual([isStored(8, 0, 1, 1200), isStored(8, 1, 1)], [false, true], 'a single record is not awaited');
