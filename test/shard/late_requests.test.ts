@@ -87,3 +87,21 @@ test('a change that has waited does not begin while bytes behind it still arrive
     assert.equal(late.admit(connection, ApiKey.DeleteTopics), !hasReceived);
   }
 });
+
+test('a change waits for all that has gathered, but not for a client that keeps sending small requests', (context) => {
+  const { shard, timers, deferred, connection, late } = setUp(context);
+  late.beginTurn(shard.nowMs);
+  shard.nowMs += 3000;
+  assert.equal(late.admit(connection, ApiKey.OffsetCommit), false);
+  const rounds = [100, 100, 100, 20_000, 20_000, 20_000, 20_000, 100, 100, 100, 100];
+  const admittedIn = rounds.findIndex((bytes) => {
+    shard.nowMs += 50;
+    const { buffer, byteOffset } = connection.destination();
+    new DataView(buffer).setInt32(byteOffset, bytes - 4);
+    connection.received(bytes);
+    timers.pop()!();
+    deferred.pop()!();
+    return late.admit(connection, ApiKey.OffsetCommit);
+  });
+  assert.equal(admittedIn, rounds.length - 1);
+});

@@ -72,6 +72,8 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
   hasSentChange = false;
   /** True during `readAhead`. */
   isReadingAhead = false;
+  /** What has arrived in the current round of `readAhead`. */
+  readAheadBytes = 0;
   /** Since when the oldest queued frame has been the next to begin. */
   headSinceMs = Infinity;
   /** The longest pause of reading that `LateRequests` has not noted yet. */
@@ -240,6 +242,7 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
 
   received(length: number): void {
     this.lastActivityMs = this.#owner.nowMs();
+    if (this.isReadingAhead) this.readAheadBytes += length;
     if (!this.isOpen || this.isCut) return this.#receiver.release();
     if (this.login !== null) {
       this.#receiver.frameBytesMax = Math.min(this.login.frameBytesMax, this.#owner.frameBytesMax);

@@ -229,16 +229,20 @@ export class Connections {
     connection.isReadingAhead = true;
     if (connection.frames.size < queuedFramesMax(connection)) connection.resume(PAUSED_FOR_QUEUE);
     const untilMs = this.nowMs() + READ_AHEAD_MS_MAX;
+    let lightRounds = 0;
     const read = (): void => {
       const startMs = this.nowMs();
+      connection.readAheadBytes = 0;
       // A busy shard may not have read the socket again when the timer fires. Deferring lets it read first.
       this.#clock.schedule(READ_AHEAD_MS, () => this.#clock.defer(() => judge(startMs)));
     };
     const judge = (startMs: number): void => {
       const isGone = !connection.isOpen || connection.hasEnded;
       const wasRead = connection.wasReadSince(startMs);
+      lightRounds = wasRead && connection.readAheadBytes < LIGHT_ROUND_BYTES ? lightRounds + 1 : 0;
+      const isStillSending = lightRounds >= LIGHT_ROUNDS_MAX || connection.waitingBytes >= GATHERED_BYTES_MAX;
       // A busy shard needs longer for what has gathered in the kernel, and the end lies behind that.
-      const mayHaveMore = connection.lastActivityMs > startMs && connection.waitingBytes < GATHERED_BYTES_MAX;
+      const mayHaveMore = connection.lastActivityMs > startMs && !isStillSending;
       if (!isGone && (!wasRead || mayHaveMore) && !this.#isStopping && this.nowMs() < untilMs) return read();
       connection.isReadingAhead = false;
       if (connection.isOpen) this.limitQueue(connection);
@@ -536,6 +540,9 @@ const READ_AHEAD_MS = 50;
 const READ_AHEAD_MS_MAX = 5000;
 /** More than the buffers of both sockets usually hold. A client that sends this much is still there. */
 const GATHERED_BYTES_MAX = 16 * 1024 * 1024;
+/** What has gathered is read in larger pieces than this. So several such rounds in a row bring new requests of a live client. */
+const LIGHT_ROUND_BYTES = 16 * 1024;
+const LIGHT_ROUNDS_MAX = 4;
 /** A part of the processor's L2 cache, so that received data is written to the log while still in the cache. */
 const RECEIVED_BYTES_A_TURN = 1024 * 1024;
 /** Kept free, because the kernel still delivers data until reading has stopped on all connections. */
