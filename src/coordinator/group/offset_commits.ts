@@ -12,7 +12,7 @@ import { textBytes } from '../memory_budget.ts';
 import type { RejectionLog } from '../rejection_log.ts';
 import { isTooLarge } from '../record_writer.ts';
 import type { GroupTally } from '../survey.ts';
-import { ownershipError } from './assigned/member_offsets.ts';
+import { epochError, ownershipError } from './assigned/member_offsets.ts';
 import { offsetBytes, type CommittedOffsets } from './committed_offsets.ts';
 import { objectBytes, type GroupAccount } from './group_budget.ts';
 import { offsetRecord, partitionKey, type GroupRecord, type OffsetRecord } from './group_records.ts';
@@ -237,7 +237,13 @@ export class OffsetCommits {
       const knowsEpochs =
         isTransactional || client.apiVersion >= PLAIN.memberEpochsFrom || group.speaksClassic(memberId);
       if (!knowsEpochs && group.members.get(memberId) !== undefined) return ErrorCode.UNSUPPORTED_VERSION;
-      return ownershipError(group, memberId, generation, knownPartitions(request, partitions), isTransactional);
+      const known = knownPartitions(request, partitions);
+      const errorCode = ownershipError(group, memberId, generation, known, isTransactional);
+      // The client only hears that its epoch is wrong, and no new epoch helps it.
+      if (errorCode !== ErrorCode.NONE && epochError(group, memberId, generation) === ErrorCode.NONE) {
+        rejections.rejected(groupId, client, NOT_ASSIGNED);
+      }
+      return errorCode;
     }
     const rejection = group.checkMember(memberId, groupInstanceId);
     if (rejection !== ErrorCode.NONE) return rejection;
@@ -348,6 +354,8 @@ function expiryTimeOf({ retentionTimeMs }: OffsetCommitRequest, commitTimeMs: nu
 }
 
 const { UNKNOWN_TOPIC_ID: UNKNOWN_ID, UNKNOWN_TOPIC_OR_PARTITION: UNKNOWN_TOPIC } = ErrorCode;
+const NOT_ASSIGNED =
+  'offsets of a transaction were refused: the consumer does not have one of their partitions; send only offsets of its present assignment';
 /** The first version of OffsetCommit, and of TxnOffsetCommit, with each feature or whose clients know each error. */
 const PLAIN = { groupNotFoundFrom: 9, memberEpochsFrom: 9, topicIdsFrom: 10 } as const;
 const TRANSACTIONAL = {

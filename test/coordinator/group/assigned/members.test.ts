@@ -106,7 +106,9 @@ test('a member that was removed and has joined again cannot commit a transaction
   groups.settle();
   const commit = (partition: number) =>
     groups.commitInTransaction({ [partition]: 1 }, { memberId: 'a', generationIdOrMemberEpoch: a.epoch }).read();
-  deepEqual([commit(b.partitions[0]!), commit(a.partitions[0]!)], [[ErrorCode.ILLEGAL_GENERATION], [NONE]]);
+  const warnings = () => groups.lines.filter(({ message }) => message.includes('its present assignment')).length;
+  deepEqual([commit(a.partitions[0]!), warnings()], [[NONE], 0]);
+  deepEqual([commit(b.partitions[0]!), warnings()], [[ErrorCode.ILLEGAL_GENERATION], 1]);
 });
 
 test('a static member restarts without a rebalance, even in a full group, once it has said that it is away', () => {
