@@ -247,7 +247,9 @@ export class OffsetCommits {
     }
     const rejection = group.checkMember(memberId, groupInstanceId);
     if (rejection !== ErrorCode.NONE) return rejection;
-    if (generation !== group.generation) return ErrorCode.ILLEGAL_GENERATION;
+    // An older epoch would need a check of the transaction's partitions, which a classic group does not know.
+    const isAccepted = isTransactional ? generation === group.generation : group.acceptsGeneration(generation);
+    if (!isAccepted) return ErrorCode.ILLEGAL_GENERATION;
     // A producer takes no part in rebalances, and its request does not show that the consumer is alive.
     if (isTransactional) return ErrorCode.NONE;
     // The member knows the new generation, but not the partitions that it gets there.

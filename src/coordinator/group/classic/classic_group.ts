@@ -243,6 +243,15 @@ export class ClassicGroup {
     return this.members.has(memberId) ? ErrorCode.NONE : ErrorCode.UNKNOWN_MEMBER_ID;
   }
 
+  /**
+   * Whether a member may name this generation. In the rebalance after a downgrade, a busy member still has an older epoch of the
+   * consumer group. ILLEGAL_GENERATION would make librdkafka forget that epoch, and then nothing could fence its transactions.
+   */
+  acceptsGeneration(sent: number): boolean {
+    const followsDowngrade = this.phase === 'PreparingRebalance' && this.generation === this.inheritedGeneration;
+    return sent === this.generation || (followsDowngrade && sent > 0 && sent < this.generation);
+  }
+
   /** Chooses another leader if the present one has not joined. Returns false if no member has joined. */
   electJoinedLeader(): boolean {
     const leader = this.leader === null ? undefined : this.members.get(this.leader);

@@ -94,7 +94,7 @@ export class Membership {
     if (group?.type !== 'classic') return ErrorCode.UNKNOWN_MEMBER_ID;
     const rejection = group.checkMember(memberId, groupInstanceId);
     if (rejection !== ErrorCode.NONE) return rejection;
-    if (generationId !== group.generation) return ErrorCode.ILLEGAL_GENERATION;
+    if (!group.acceptsGeneration(generationId)) return ErrorCode.ILLEGAL_GENERATION;
     this.#rebalances.heard(group.members.get(memberId)!);
     if (group.hasStaticMembers && memberId === group.leader) this.#checkAssignment(group);
     return group.phase === 'PreparingRebalance' ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE;
@@ -225,7 +225,7 @@ function rejectionOfSync(group: ClassicGroup, request: SyncGroupRequest): ErrorC
   const { protocolType, protocolName } = request;
   const rejection = group.checkMember(request.memberId, request.groupInstanceId);
   if (rejection !== ErrorCode.NONE) return rejection;
-  if (request.generationId !== group.generation) return ErrorCode.ILLEGAL_GENERATION;
+  if (!group.acceptsGeneration(request.generationId)) return ErrorCode.ILLEGAL_GENERATION;
   if (protocolType !== null && protocolType !== group.protocolType) return ErrorCode.INCONSISTENT_GROUP_PROTOCOL;
   if (protocolName !== null && group.protocol !== null && protocolName !== group.protocol) {
     const isInherited = group.generation === group.inheritedGeneration;

@@ -127,13 +127,14 @@ export class MixedGroups {
     const { consumers, groups } = this.#options;
     const { memberId } = request;
     const refusal = checkGeneration(group, request);
-    if (refusal !== ErrorCode.NONE) return refusal;
+    const mustJoin = refusal === ErrorCode.REBALANCE_IN_PROGRESS;
+    if (refusal !== ErrorCode.NONE && !mustJoin) return refusal;
     consumers.members.sessions.heard(group, memberId);
     // The policy may keep a group without any member of the consumer protocol. It still needs new targets.
     consumers.refresh(group);
     this.#downgradeIfDue(group, memberId);
     if (!groups.has(group)) return null;
-    return canAdvance(group, memberId) ? this.#askToJoin(group, memberId) : ErrorCode.NONE;
+    return mustJoin || canAdvance(group, memberId) ? this.#askToJoin(group, memberId) : ErrorCode.NONE;
   }
 
   /** Removes members of either protocol, as administrators do. `answer` gets the error of the log, and one for each member. */
@@ -216,7 +217,11 @@ function checkGeneration(group: ConsumerGroup, request: HeartbeatRequest): Error
   const refusal = checkMember(group, { memberId, instanceId: groupInstanceId });
   if (refusal !== null) return refusal.errorCode;
   if (!group.speaksClassic(memberId)) return ErrorCode.UNKNOWN_MEMBER_ID;
-  return generationId === group.currentOf(memberId).epoch ? ErrorCode.NONE : ErrorCode.ILLEGAL_GENERATION;
+  const { epoch, previousEpoch } = group.currentOf(memberId);
+  if (generationId === epoch) return ErrorCode.NONE;
+  // A downgrade and an upgrade can raise the epoch of a member that is busy. It still has its partitions.
+  const hasMissedEpoch = generationId > previousEpoch && generationId < epoch;
+  return hasMissedEpoch ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.ILLEGAL_GENERATION;
 }
 
 /** A join interrupts an eager member, so one that waits for partitions joins only when all of them are free. */

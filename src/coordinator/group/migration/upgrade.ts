@@ -33,6 +33,8 @@ export function upgradeRecords(group: ClassicGroup, options: UpgradeOptions): As
   const isComplete =
     isStable && taken.cover(names, options.topics) && members.every((one) => wantsAssignment(one, options.topics));
   const epoch = Math.max(group.generation, FIRST_EPOCH);
+  // Until the rebalance after a downgrade has ended, a member may know any earlier epoch.
+  const previousEpoch = group.generation === group.inheritedGeneration ? 0 : epoch;
   const metadataHash = options.cluster.metadataHash(names);
   const records: AssignedRecord[] = [
     assignedRecord(metadata, group.id, '', { epoch: isComplete ? epoch : epoch + 1, metadataHash }),
@@ -43,7 +45,7 @@ export function upgradeRecords(group: ClassicGroup, options: UpgradeOptions): As
     const [assigned, revoked] = isStable ? [listed, unlisted] : [united(listed, unlisted), NO_PARTITIONS];
     const current: CurrentAssignment = {
       epoch,
-      previousEpoch: epoch,
+      previousEpoch,
       state: revoked.size > 0 ? 'revoking' : 'stable',
       assigned: heldSince(assigned, epoch),
       revoked: heldSince(revoked, epoch),

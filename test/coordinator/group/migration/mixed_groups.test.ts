@@ -208,3 +208,28 @@ test('SyncGroup renews the session', () => {
     equal(classic.sync().answer!.errorCode, 0);
   }
 });
+
+test('a member that is busy during a downgrade is asked to join, and keeps its generation until then', () => {
+  for (const isUpgradedAgain of [false, true]) {
+    const { groups, classic: busy, modern } = classicGroup();
+    const other = new Classic(groups);
+    modern.poll();
+    other.poll();
+    modern.heartbeat(-1);
+    equal(typeOf(groups), 'classic');
+    ok(busy.generation < other.generation);
+    const sender = { memberId: busy.id, generationIdOrMemberEpoch: busy.generation };
+    groups.commit({ 3: 9 }, sender, 7);
+    deepEqual(groups.fetched(), { [`${TOPIC}-3`]: 9 });
+    deepEqual(groups.commitInTransaction({ 3: 10 }, sender).read(), [ErrorCode.ILLEGAL_GENERATION]);
+    if (isUpgradedAgain) modern.heartbeat(0);
+    equal(busy.heartbeat(), REBALANCE_IN_PROGRESS);
+    const next = (busy.groups = other.groups = groups.restarted());
+    deepEqual([busy.heartbeat(), busy.sync().answer!.errorCode], [REBALANCE_IN_PROGRESS, REBALANCE_IN_PROGRESS]);
+    for (const wrong of [-1, other.generation + 1]) equal(next.heartbeat(busy.id, wrong), ErrorCode.ILLEGAL_GENERATION);
+    const former = busy.generation;
+    other.join();
+    busy.join();
+    equal(next.heartbeat(busy.id, former), ErrorCode.ILLEGAL_GENERATION);
+  }
+});
