@@ -51,6 +51,7 @@ export const planResponse = message('PlanCompactionResponse', {
         limits: struct({ segmentBytes: int64(), segmentIndexBytes: int64(), indexIntervalBytes: int64() }),
         deleteRetentionMs: float64(),
         keepsDeletions: bool(),
+        latestLeaderEpoch: int32(),
         unpacking: struct({ recordBytesMax: int32(), batchBytesMax: int32() }),
       },
       { nullable: '0+' },

@@ -34,10 +34,10 @@ import { producerIdAt } from '../producer_id.ts';
 import type { ProducerId } from '../producer_id.ts';
 import type { AbortedTransaction } from '../transaction_index.ts';
 import { TransactionMarker } from '../transaction_marker.ts';
-import type { LastProducerBatch } from './compaction_plan.ts';
+import type { CompactionPlan, LastProducerBatch } from './compaction_plan.ts';
 import type { RecordChoice } from './record_choice.ts';
 import type { TransactionFates } from './transaction_fates.ts';
-import { problemOf, UnpackedRecords, type UnpackingLimits } from './unpacked_records.ts';
+import { problemOf, UnpackedRecords } from './unpacked_records.ts';
 
 /**
  * What becomes of a batch: it stays as it is, it is removed, `output` takes its place, or it is damaged and `damage`
@@ -77,8 +77,8 @@ export class BatchFilter {
   #hasTombstone = false;
   #largestTimestamp = NO_TIMESTAMP;
   #areTimestampsExact = true;
-  /** Leader epoch of the current batch. The start of epoch 0 needs no proof, because no epoch ends there. */
-  #leaderEpoch = 0;
+  /** Leader epoch of the current batch. */
+  #leaderEpoch: number;
   #beginsEpoch = false;
 
   /** @param findLastExpired see `lastExpiredBatch`. It reads segments, so it is called only if its result matters. */
@@ -87,9 +87,8 @@ export class BatchFilter {
     codecs: Codecs,
     choice: RecordChoice,
     transactions: TransactionFates,
-    lastProducerBatches: readonly LastProducerBatch[],
+    { lastProducerBatches, latestLeaderEpoch, unpacking }: CompactionPlan,
     findLastExpired: (isMarker: boolean) => number,
-    limits: UnpackingLimits,
   ) {
     this.#kernels = kernels;
     this.#codecs = codecs;
@@ -97,7 +96,9 @@ export class BatchFilter {
     this.#transactions = transactions;
     for (const last of lastProducerBatches) this.#lastProducerBatches.set(last.producerId, last);
     this.#findLastExpired = findLastExpired;
-    this.#records = new UnpackedRecords(codecs, limits);
+    // While 0 is the only epoch, the last batch shows it. Later, a copy without it would accept any epoch in its place.
+    this.#leaderEpoch = latestLeaderEpoch > 0 ? -1 : 0;
+    this.#records = new UnpackedRecords(codecs, unpacking);
     const encodeText = (text: string): Uint8Array => kernels.encodeText(text);
     this.output = new ByteWriter(encodeText);
     this.#plain = new ByteWriter(encodeText);
@@ -107,8 +108,8 @@ export class BatchFilter {
   /** Decides about the batch at `at`. All batches of the log must be passed in order. */
   filter(bytes: Uint8Array, view: DataView, at: number): BatchFate {
     const leaderEpoch = batchLeaderEpoch(view, at);
-    this.#beginsEpoch = leaderEpoch > Math.max(0, this.#leaderEpoch);
-    this.#leaderEpoch = leaderEpoch;
+    this.#beginsEpoch = leaderEpoch > this.#leaderEpoch;
+    if (leaderEpoch >= 0) this.#leaderEpoch = leaderEpoch;
     const isMarker = isControl(view, at);
     const isOver = isMarker ? this.#isMarkerOver(view, at) : this.#isAborted(view, at);
     if (isMarker && this.#choice.keepsDeletions) {

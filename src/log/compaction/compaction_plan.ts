@@ -17,6 +17,8 @@ export interface CompactionPlan {
   readonly transactionIndexes: readonly SegmentChecksum[];
   /** Only those that may be compacted. */
   readonly lastProducerBatches: readonly LastProducerBatch[];
+  /** Of the whole log, or -1 if it has none. */
+  readonly latestLeaderEpoch: number;
   readonly limits: SegmentLimits;
   /** `delete.retention.ms` */
   readonly deleteRetentionMs: number;
@@ -62,6 +64,7 @@ export function planCompaction(
     endOffset,
     transactionIndexes,
     lastProducerBatches: lastProducerBatches.filter(({ lastOffset }) => lastOffset < endOffset),
+    latestLeaderEpoch: log.leaderEpochs.latestEpoch,
     limits: { segmentBytes, segmentIndexBytes, indexIntervalBytes },
     deleteRetentionMs,
     keepsDeletions,

@@ -133,7 +133,7 @@ class CompactionRun {
   }
 
   run(): LogFailure | null {
-    const { directory, segments, firstDirtyOffset, endOffset, lastProducerBatches } = this.#compaction;
+    const { directory, segments, firstDirtyOffset, endOffset } = this.#compaction;
     const { deleteRetentionMs, keepsDeletions, unpacking } = this.#compaction;
     const { disk, kernels, codecs, clock } = this.#ports;
     assert(segments.length > 0, 'there is something to compact');
@@ -159,7 +159,7 @@ class CompactionRun {
     );
     const lastExpired = (isMarker: boolean): number =>
       lastExpiredBatch(disk, this.#newReader(), directory, compared, choice.nowMs, isMarker);
-    const filter = new BatchFilter(kernels, codecs, choice, transactions, lastProducerBatches, lastExpired, unpacking);
+    const filter = new BatchFilter(kernels, codecs, choice, transactions, this.#compaction, lastExpired);
     const spaceBytes = this.#spaceBytes();
     for (const group of groupSegments(compared, this.#compaction.limits)) {
       const groupBytes = group.reduce((sum, { bytes }) => sum + bytes, 0);
