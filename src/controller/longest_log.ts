@@ -134,14 +134,16 @@ function withUnknownLogs(
  * Whether a replica that was in sync shows that a log is outdated, however long it is:
  *
  * - The replica has reached a later epoch, even if one of the two has no records left.
- * - The last epoch of the log begins where the replica has committed records of an earlier one. Its leader then wrote alone,
- *   and the next leader went on with the older records. Leaders write nothing when they are elected, so no later epoch need
- *   show that.
+ * - The last epoch of the log begins where the replica has records of an earlier one. Its leader then wrote alone, and the
+ *   next leader may have committed the older records. Nothing need show that: leaders write nothing when they are elected, and a
+ *   crash sets the high watermark back. Had the replica followed that epoch, it would have truncated its log durably.
  */
 function isRefutedBy({ log, wasInSync }: Described, other: Described): boolean {
   if (wasInSync || !other.wasInSync || other.log.isReplaced || other.log.lastEpoch < 0) return false;
   if (log.lastEpoch < other.log.lastEpoch) return true;
-  return log.lastEpoch > other.log.lastEpoch && log.lastEpochStartOffset < other.log.highWatermark;
+  // If that epoch has committed records, the replica may be a backup whose end was never committed.
+  const trustedEnd = log.highWatermark > log.lastEpochStartOffset ? other.log.highWatermark : other.log.endOffset;
+  return log.lastEpoch > other.log.lastEpoch && log.lastEpochStartOffset < trustedEnd;
 }
 
 function hasOwnRecords(log: ReplicaLog): boolean {

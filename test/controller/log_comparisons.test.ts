@@ -161,16 +161,18 @@ for (const elr of [0, 1]) {
       }
     });
 
-    test('a later epoch does not count if it has replaced records that a replica in sync has committed', () => {
-      for (const [highWatermark, leader] of [
-        [90, 1],
-        [91, 3],
+    test('a later epoch does not count if it has replaced records that a replica in sync may have committed', () => {
+      for (const [later, inSync, leader] of [
+        [{ highWatermark: 90 }, { highWatermark: 90, endOffset: 90 }, 1],
+        [{ highWatermark: 90 }, { highWatermark: 90, endOffset: 91 }, 3],
+        [{ highWatermark: 91 }, { highWatermark: 90 }, 1],
+        [{ highWatermark: 91 }, { highWatermark: 91 }, 3],
       ] as const) {
         const cluster = new Outage(elr);
         cluster.killInTurn(1, 2, 3);
-        cluster.restart(1, { lastEpoch: 1, lastEpochStartOffset: 90, endOffset: 120 });
+        cluster.restart(1, { lastEpoch: 1, lastEpochStartOffset: 90, endOffset: 120, ...later });
         cluster.restart(2, { endOffset: 50 });
-        cluster.restart(3, { highWatermark });
+        cluster.restart(3, inSync);
         equal(cluster.leader, leader);
       }
     });

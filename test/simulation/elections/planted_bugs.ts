@@ -44,7 +44,7 @@ export const electionBugs: readonly PlantedBug[] = [
       (original) =>
         function (this: BatchFilter, bytes, view, at) {
           const epoch = batchLeaderEpoch(view, at);
-          patchLeaderEpoch(view, at, 0);
+          patchLeaderEpoch(view, at, -1);
           const fate = original.call(this, bytes, view, at);
           patchLeaderEpoch(view, at, epoch);
           if (fate === 'changed') patchLeaderEpoch(this.output.view, 0, epoch);
