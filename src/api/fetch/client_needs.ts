@@ -47,7 +47,7 @@ export function skipsBatches(plan: FetchPlan, view: DataView, start: number, end
   for (let batch = start; batch < end; batch += sizeOf(view, batch)) {
     if (!isEmpty(view, batch)) return false;
   }
-  return start < end && plan.skips < SKIPS_MAX;
+  return start < end;
 }
 
 /** Returns whether the client may be kafkajs or kafka-go. Neither uses sessions. */
@@ -77,7 +77,5 @@ function isEmpty(view: DataView, batch: number): boolean {
   return !batchIsLegacy(view, batch) && recordCountOf(view, batch) === 0;
 }
 
-/** Limits the reads of one fetch. Each skips up to a segment's end, or as many bytes as the client accepts. */
-const SKIPS_MAX = 64;
 /** The latest version of Fetch that kafkajs knows. Later ones are spared the work. */
 const KAFKAJS_VERSION_MAX = 11;

@@ -74,6 +74,8 @@ export class FetchPlan {
   isFirst = true;
   /** Number of reads that were dropped because their batches have no records. Each has raised a `fetchOffset`. */
   skips = 0;
+  /** The offset that the client has asked for, for partitions with such reads. */
+  readonly skippedFrom = new Map<number, number>();
 
   // Outcome of the last evaluation, by partition.
   errorCode = new Int32Array(4);
@@ -105,6 +107,7 @@ export class FetchPlan {
     this.wasDelayed = false;
     this.session = null;
     if (this.aborted.size > 0) this.aborted.clear();
+    if (this.skippedFrom.size > 0) this.skippedFrom.clear();
     if (this.epochEnds.size > 0) this.epochEnds.clear();
     if (this.diverging.size > 0) this.diverging.clear();
     // Plans are reused, and must not keep sessions or names alive.

@@ -176,9 +176,17 @@ export class FetchReading {
     const { view, start } = piece;
     const hasMore = !result.isPartial && result.next.offset < plan.endIn(row);
     if (hasMore && skipsBatches(plan, view, start, start + result.bytes)) {
-      plan.skips++;
-      plan.fetchOffset[at] = result.next.offset;
-      return this.#giveBack(request, plan, at, host);
+      const askedOffset = plan.skippedFrom.get(at) ?? plan.fetchOffset[at]!;
+      if (plan.skips < SKIPS_MAX) {
+        plan.skips++;
+        plan.skippedFrom.set(at, askedOffset);
+        plan.fetchOffset[at] = result.next.offset;
+        return this.#giveBack(request, plan, at, host);
+      }
+      // kafkajs will ask for the same offset again. No record lies in between, so that fetch can go on from here.
+      const hint = host.readPosition(request, slot, askedOffset);
+      hint.copyFrom(position);
+      hint.offset = askedOffset;
     }
     if (plan.readCommitted && !result.isPartial && !this.#collectAborted(plan, at, result.next.offset, host)) {
       return true;
@@ -303,3 +311,5 @@ const HEADROOM = 512;
 const TAILROOM = 64;
 /** Smaller pieces take a block of this size. */
 const BLOCK_BYTES_MIN = 16 * 1024;
+/** Limits the reads of one fetch. Each skips up to a segment's end, or as many bytes as the client accepts. */
+const SKIPS_MAX = 64;

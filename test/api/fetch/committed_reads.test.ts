@@ -126,6 +126,16 @@ test('a consumer like kafkajs gets the next records instead of only emptied batc
   assert.deepEqual(ask(11, 2, { sessionEpoch: 0 }).offsets, [2]);
 });
 
+test('a consumer like kafkajs gets past more emptied segments than one fetch skips, by asking again', () => {
+  const { small } = nodeWithTransactions([[1, -1, 0], ...Array.from({ length: 140 }, () => [0]), [2, -2]]);
+  small.world.runFor(10_000);
+  const ask = (offset: number) => summaryOf(small.ask({ ...fetch, version: 11 }, fetchFrom(offset)));
+  assert.deepEqual(ask(2).offsets, [66]);
+  assert.deepEqual(ask(2).offsets, [130]);
+  assert.deepEqual(ask(2), { offsets: [143, 144], stable: 145, aborted: ['2 from 143'] });
+  assert.deepEqual(ask(0).offsets, [0, 1, 2]);
+});
+
 test('a consumer like kafka-go gets an emptied batch only at the end of a response', () => {
   const { small } = nodeWithTransactions([[1, -1, 0, 0, 2, 0, 0, -2, 0, 0]], 'compact');
   const offsets = (version: number, fetchOffset: number, partitionMaxBytes = 100_000): number[] => {
