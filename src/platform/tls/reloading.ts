@@ -1,6 +1,6 @@
 import type { Log } from '../../port/log.ts';
 import { withTrustOf, type TlsSettings } from '../../port/tls.ts';
-import { isValidNow, servesOnly } from './chains.ts';
+import { isValidNow, pinOf, servesOnly } from './chains.ts';
 import { TlsContext } from './context.ts';
 import { stampOf } from './stores.ts';
 import { subjectOf } from './subject.ts';
@@ -126,9 +126,10 @@ export class ReloadingContext {
     const issuers = (trusted ?? []).filter((one) =>
       own.some((link) => link.checkIssued(one) && !link.raw.equals(one.raw)),
     );
-    // The former certificate of a renewed authority often stays in the store.
-    const newest = issuers.filter((one) =>
-      issuers.every((other) => !other.publicKey.equals(one.publicKey) || other.validToDate <= one.validToDate),
+    // The former certificate of a renewed authority often stays in the store. It counts until the next one is valid.
+    const begun = issuers.filter(({ validFromDate }) => validFromDate.getTime() <= Date.now());
+    const newest = [...Map.groupBy(begun, pinOf).values()].map((sameKey) =>
+      sameKey.reduce((one, other) => (other.validToDate > one.validToDate ? other : one)),
     );
     for (const { raw, validFromDate, validToDate } of [...own, ...newest]) {
       const leftMs = validToDate.getTime() - Date.now();

@@ -60,4 +60,8 @@ test('an expired authority is no error while its renewed certificate is trusted 
     return errors;
   };
   assert.deepEqual([errorsWith(expired.certificate), errorsWith(expired.certificate + renewed.certificate)], [1, 0]);
+  assert.equal(errorsWith(expired.certificate.repeat(3)), 1, 'copies count once');
+  const request = { subject: 'CN=Authority', validDays: 99, validFrom: new Date(Date.now() + 86_400_000) };
+  const future = await createAuthority(request, createPrivateKey(renewed.key));
+  assert.equal(errorsWith(expired.certificate + future.certificate), 1, 'the renewed one is not valid yet');
 });
