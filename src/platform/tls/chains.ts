@@ -26,9 +26,12 @@ export function provenPart(chain: readonly X509Certificate[]): readonly X509Cert
   return end < 0 ? chain : chain.slice(0, end);
 }
 
-/** Returns whether a chain leads to one of the trusted certificates. In a handshake, OpenSSL decides that. */
+/**
+ * Returns whether a chain leads to one of the trusted certificates. In a handshake, OpenSSL decides that. As there, the
+ * issuers may stand in any order.
+ */
 export function leadsTo(chain: readonly X509Certificate[], trusted: readonly X509Certificate[]): boolean {
-  return provenPart(chain).some((one) =>
+  return provenPart(chainOf(chain[0]!, chain)).some((one) =>
     trusted.some((anchor) => anchor.raw.equals(one.raw) || hasSigned(anchor, one)),
   );
 }

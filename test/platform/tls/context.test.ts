@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import tls from 'node:tls';
 import { postOtlp } from '../../../src/http/telemetry/otlp_post.ts';
 import { createAuthority, issueCertificate } from '../../../src/platform/tls/certificates.ts';
-import { chainOf, pinOf } from '../../../src/platform/tls/chains.ts';
+import { chainOf, leadsTo, pinOf } from '../../../src/platform/tls/chains.ts';
 import { TlsContext } from '../../../src/platform/tls/context.ts';
 import { Der } from '../../../src/platform/tls/der.ts';
 import type { TlsSettings } from '../../../src/port/tls.ts';
@@ -133,6 +133,12 @@ test('a chain takes the renewed certificate of an authority, wherever the expire
   const former = await createAuthority(request, createPrivateKey(authority.key));
   const [own, expired, renewed] = [carol, former, authority].map(({ certificate }) => new X509Certificate(certificate));
   assert.equal(chainOf(own!, [expired!, renewed!])[1], renewed);
+});
+
+test('a chain leads to its root whatever the order of its issuers', () => {
+  const [own, middle, root] = ['ec.chain', 'middle.pem', 'root.pem'].map((name) => new X509Certificate(fixture(name)));
+  assert.ok(leadsTo([own!, root!, middle!], [root!]));
+  assert.ok(!leadsTo([own!, root!], [root!]));
 });
 
 test('a huge object identifier is not spelled out', () => {
