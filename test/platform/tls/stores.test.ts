@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
-import { X509Certificate } from 'node:crypto';
+import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { test, type TestContext } from 'node:test';
+import { createAuthority, issueCertificate } from '../../../src/platform/tls/certificates.ts';
 import { Der } from '../../../src/platform/tls/der.ts';
 import { readKeys, readTrusted } from '../../../src/platform/tls/stores.ts';
 import { subjectOf } from '../../../src/platform/tls/subject.ts';
@@ -11,6 +12,15 @@ import { fileWith, fixture, scratchDirectory } from './fixtures.ts';
 const STORE = 'store-secret';
 const KEY = 'key-secret';
 const nameOf = ({ subject }: X509Certificate): string => subject.split('CN=')[1]!;
+
+// These write the parts of a PKCS12 file in hexadecimal.
+const value = (tag: string, ...parts: string[]): string =>
+  `${tag}82${(parts.join('').length / 2).toString(16).padStart(4, '0')}${parts.join('')}`;
+const sequence = (...parts: string[]): string => value('30', ...parts);
+const pkcs = (arcs: string): string => value('06', '2a864886f70d01', arcs);
+const typed = (arcs: string, content: string): string => sequence(pkcs(arcs), value('a0', content));
+const plain = (...parts: string[]): string => typed('0701', value('04', sequence(...parts)));
+const pkcs12 = (...parts: string[]): Buffer => Buffer.from(sequence('020103', ...parts), 'hex');
 
 /** Returns the names in each chain, or the problem. */
 function chains(source: KeySource): string {
@@ -89,6 +99,20 @@ test("a former certificate of the same key does not take the place of the key's 
   assert.equal(chainsIn(t, 'ec.renewed.p12', STORE), 'ec Middle');
 });
 
+test('a chain from PKCS12 takes the renewed certificate of an authority', async (t) => {
+  const renewed = await createAuthority({ subject: 'CN=Authority', validDays: 9 });
+  const expired = await createAuthority({ subject: 'CN=Authority', validDays: -1 }, createPrivateKey(renewed.key));
+  const own = await issueCertificate(renewed, { subject: 'CN=node', validDays: 9 });
+  const hex = (pem: string): string => Buffer.from(pem.replaceAll(/-----.*/g, ''), 'base64').toString('hex');
+  const bags = [own, expired, renewed].map((one) =>
+    typed('0c0a0103', typed('091601', value('04', hex(one.certificate)))),
+  );
+  const path = fileWith(t, pkcs12(plain(plain(typed('0c0a0101', hex(own.key)), ...bags))));
+  const keys = readKeys({ path, type: 'PKCS12', password: null, keyPassword: null });
+  assert.ok(typeof keys !== 'string');
+  assert.equal(String(keys[0]!.chain[1]), renewed.certificate);
+});
+
 test('PEM that PowerShell has saved as UTF-16 is read', (t) => {
   const text = `\ufeff${fixture('ec.key').toString()}${fixture('ec.chain').toString()}`;
   const path = fileWith(t, Buffer.from(text, 'utf16le'));
@@ -160,13 +184,6 @@ test('a subject is spelled as by Java, so that the ACLs of Apache Kafka match', 
 });
 
 test('a store whose password takes too many iterations is refused before the first', (t) => {
-  const value = (tag: string, ...parts: string[]): string =>
-    `${tag}82${(parts.join('').length / 2).toString(16).padStart(4, '0')}${parts.join('')}`;
-  const sequence = (...parts: string[]): string => value('30', ...parts);
-  const pkcs = (arcs: string): string => value('06', '2a864886f70d01', arcs);
-  const typed = (arcs: string, content: string): string => sequence(pkcs(arcs), value('a0', content));
-  const plain = (...parts: string[]): string => typed('0701', value('04', sequence(...parts)));
-  const file = (...parts: string[]): Buffer => Buffer.from(sequence('020103', ...parts), 'hex');
   const [bytes, threeMillion, sixMillion] = [value('04', '00'.repeat(16)), '02032dc6c0', '02035b8d80'];
   const pbes2 = (derivation: string, ...numbers: string[]): string =>
     sequence(pkcs('050d'), sequence(sequence(derivation, sequence(bytes, ...numbers))));
@@ -176,9 +193,9 @@ test('a store whose password takes too many iterations is refused before the fir
   const pem = (hex: string): string =>
     `-----BEGIN ENCRYPTED PRIVATE KEY-----${Buffer.from(hex, 'hex').toString('base64')}-----END ENCRYPTED PRIVATE KEY-----`;
   const stores = {
-    mac: file(plain(), sequence(sequence(sequence('06052b0e03021a'), bytes), bytes, sixMillion)),
-    certificates: file(plain(typed('0706', sequence('020100', sequence(pkcs('0701'), tripleDes, bytes))))),
-    keys: file(plain(plain(typed('0c0a0102', key).repeat(2)))),
+    mac: pkcs12(plain(), sequence(sequence(sequence('06052b0e03021a'), bytes), bytes, sixMillion)),
+    certificates: pkcs12(plain(typed('0706', sequence('020100', sequence(pkcs('0701'), tripleDes, bytes))))),
+    keys: pkcs12(plain(plain(typed('0c0a0102', key).repeat(2)))),
     pem: pem(key).repeat(2),
     scrypt: pem(scryptKey),
   };
