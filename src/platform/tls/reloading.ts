@@ -1,3 +1,4 @@
+import type { X509Certificate } from 'node:crypto';
 import type { Log } from '../../port/log.ts';
 import { withTrustOf, type TlsSettings } from '../../port/tls.ts';
 import { isValidNow, pinOf, servesOnly } from './chains.ts';
@@ -145,12 +146,24 @@ export class ReloadingContext {
 
 /** Returns why a new certificate is not valid now, or null. One that is in use already does not hold up other changes. */
 export function validityProblem(next: TlsContext, old: TlsContext): string | null {
+  const inUse = old.keys.flatMap(({ chain }) => essentialPart(chain));
   const invalid = next.keys
-    .map(({ chain }) => chain[0]!)
-    .find((own) => !isValidNow(own) && !old.keys.some(({ chain }) => chain[0]!.raw.equals(own.raw)));
+    .flatMap(({ chain }) => essentialPart(chain))
+    .find((one) => !isValidNow(one) && !inUse.some(({ raw }) => raw.equals(one.raw)));
   if (invalid === undefined) return null;
   const period = `${invalid.validFromDate.toISOString()} to ${invalid.validToDate.toISOString()}`;
   return `the certificate of ${subjectOf(invalid.raw)} is valid only from ${period}`;
+}
+
+/**
+ * Returns the first certificate of a chain, and the intermediate authority that has issued it, if any. The rest may have
+ * expired without harm: peers have their own copy of a root, and may not need a cross-signed one.
+ */
+function essentialPart(chain: readonly X509Certificate[]): X509Certificate[] {
+  const own = chain[0]!;
+  const issuers = chain.filter((one) => own.checkIssued(one));
+  const issuer = issuers.find(isValidNow) ?? issuers[0];
+  return issuer === undefined || issuer.checkIssued(issuer) ? [own] : [own, issuer];
 }
 
 const SERVES_ONLY =

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
-import { createPrivateKey } from 'node:crypto';
+import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { HandshakeQueue } from '../../../src/platform/network/handshake_queue.ts';
 import { TlsAcceptor } from '../../../src/platform/network/tls_acceptor.ts';
 import { createAuthority, issueCertificate } from '../../../src/platform/tls/certificates.ts';
 import type { TlsContext } from '../../../src/platform/tls/context.ts';
-import { ReloadingContext } from '../../../src/platform/tls/reloading.ts';
+import { ReloadingContext, validityProblem } from '../../../src/platform/tls/reloading.ts';
 import type { Log } from '../../../src/port/log.ts';
-import { fileWith, fixture, keysOf, settings } from './fixtures.ts';
+import { fileWith, fixture, fixtureKeys, keysOf, settings } from './fixtures.ts';
 
 test('an authority can be removed from the trust store while the key store is refused', (t) => {
   const store = (...names: string[]) => ({
@@ -64,4 +64,20 @@ test('an expired authority is no error while its renewed certificate is trusted 
   const request = { subject: 'CN=Authority', validDays: 99, validFrom: new Date(Date.now() + 86_400_000) };
   const future = await createAuthority(request, createPrivateKey(renewed.key));
   assert.equal(errorsWith(expired.certificate + future.certificate), 1, 'the renewed one is not valid yet');
+});
+
+test('a replacement is refused if its only intermediate authority has expired', () => {
+  const valid = (name: string) => new X509Certificate(fixture(name));
+  const expired = (name: string) => Object.defineProperty(valid(name), 'validToDate', { value: new Date(0) });
+  const contextWith = (...chain: X509Certificate[]): TlsContext => {
+    const context = new ReloadingContext(settings({ keys: fixtureKeys('ec') }), null).current() as TlsContext;
+    Object.assign(context.keys[0]!, { chain });
+    return context;
+  };
+  const own = valid('ec.chain');
+  const [old, broken] = [contextWith(own), contextWith(own, expired('middle.pem'))];
+  assert.match(String(validityProblem(broken, old)), /CN=Middle.* is valid only/);
+  assert.equal(validityProblem(broken, broken), null, 'it is in use already');
+  assert.equal(validityProblem(contextWith(own, expired('middle.pem'), valid('middle.pem')), old), null);
+  assert.equal(validityProblem(contextWith(valid('middle.pem'), expired('root.pem')), old), null);
 });
