@@ -134,6 +134,7 @@ export class ReloadingContext {
     );
     for (const { raw, validFromDate, validToDate } of [...own, ...newest]) {
       const leftMs = validToDate.getTime() - Date.now();
+      if (leftMs >= 0) this.#warnAtMs = Math.min(this.#warnAtMs, validToDate.getTime() + 1);
       // Nobody replaces a certificate by hand that was issued for a few hours.
       const isShortLived = validToDate.getTime() - validFromDate.getTime() < 1.5 * DAY_MS;
       if (leftMs > WARNING_MS || (isShortLived && leftMs >= 0)) continue;

@@ -81,3 +81,16 @@ test('a replacement is refused if its only intermediate authority has expired', 
   assert.equal(validityProblem(contextWith(own, expired('middle.pem'), valid('middle.pem')), old), null);
   assert.equal(validityProblem(contextWith(valid('middle.pem'), expired('root.pem')), old), null);
 });
+
+test('a certificate that expires in use is reported at once, and only once that day', async (t) => {
+  const keys = keysOf(await createAuthority({ subject: 'CN=node', validDays: 0.01 }));
+  t.mock.timers.enable({ apis: ['Date'], now: Date.now() });
+  let errors = 0;
+  const log: Partial<Log> = { error: () => void errors++ };
+  const reloading = new ReloadingContext(settings({ keys }), log as Log);
+  for (const expected of [0, 1, 1]) {
+    reloading.current();
+    assert.equal(errors, expected);
+    t.mock.timers.tick(3_600_000);
+  }
+});
