@@ -77,7 +77,7 @@ async function overrideWarnings(cluster: ClusterClient, names: readonly string[]
   const ofBroker = async (nodeId: number): Promise<string[]> =>
     (await describeConfigs(cluster, { nodeId }))
       .filter(({ name, source }) => source === 'broker' && names.includes(name))
-      .map(({ name }) => `broker ${nodeId} keeps its own ${name}; to apply the default, unset it for that broker`);
+      .map(({ name }) => `broker ${nodeId} keeps its own ${name}, which overrides the default`);
   const gathered = await orFailure(gatherFromBrokers(cluster, ofBroker));
   return gathered instanceof AdminError ? [] : gathered.answers.flat();
 }

@@ -18,7 +18,7 @@ test('a change warns of a mistyped or overridden name, but not of one that broke
   } as unknown as ClusterClient;
   Object.setPrototypeOf(cluster, ClusterClient.prototype);
   deepEqual((await alterConfigs(cluster, { nodeId: null }, { set: { 'log.retention.ms': '-1' } })).warnings, [
-    'broker 1 keeps its own log.retention.ms; to apply the default, unset it for that broker',
+    'broker 1 keeps its own log.retention.ms, which overrides the default',
   ]);
   const set = { 'millrace.default.replication.factor': '2', 'leader.replication.throttled.rate': '1', nonsense: '1' };
   const { warnings } = await alterConfigs(cluster, { nodeId: null }, { set });
