@@ -4,7 +4,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { apiEvents } from '../state/api.ts';
 import { Command, type CommandLine } from './command.tsx';
 import { closeDialog, Dialog, toast } from './dialog.tsx';
-import { Refusal } from './layout.tsx';
+import { Refusal, Warnings } from './layout.tsx';
 
 interface ChangeProps<Plan> {
   readonly title: string;
@@ -18,8 +18,8 @@ interface ChangeProps<Plan> {
     readonly show: (plan: Plan) => Children;
     readonly isEmpty?: (plan: Plan) => boolean;
   };
-  /** Makes the change. The user sees the message of a rejection. */
-  readonly run: (plan: Plan) => Promise<unknown>;
+  /** Makes the change. The user sees the message of a rejection. Warnings keep the dialog open after a success. */
+  readonly run: (plan: Plan, warn: (warning: string) => void) => Promise<unknown>;
   /** Says what has happened. */
   readonly done: string;
   /** Where to go afterwards. */
@@ -32,6 +32,7 @@ export function Change<Plan = undefined>(props: ChangeProps<Plan>): VNode {
   const { command, preview } = props;
   const [isBusy, setBusy] = useState(false);
   const [failure, setFailure] = useState('');
+  const [warnings, setWarnings] = useState<string[]>([]);
   const [tried, setTried] = useState<{ input: string; plan: Plan }>();
   const input = JSON.stringify(command);
   const plan = tried?.input === input ? tried.plan : undefined;
@@ -48,12 +49,15 @@ export function Change<Plan = undefined>(props: ChangeProps<Plan>): VNode {
     if (isBusy) return;
     setBusy(true);
     setFailure('');
+    setWarnings([]);
     try {
       if (isDry) return setTried({ input, plan: await preview.run() });
-      await props.run(plan as Plan);
-      toast(props.done);
+      const told: string[] = [];
+      await props.run(plan as Plan, (warning) => told.push(`${props.done}, but ${warning}`));
+      setWarnings(told);
+      toast(told[0] ?? props.done);
       // The user may have closed the dialog meanwhile, and be somewhere else.
-      if (form.isConnected) {
+      if (form.isConnected && told.length === 0) {
         closeDialog();
         if (props.next) location.assign(props.next);
       }
@@ -82,6 +86,7 @@ export function Change<Plan = undefined>(props: ChangeProps<Plan>): VNode {
           <small>The same on the command line</small>
           <Command line={command} />
         </div>
+        <Warnings of={warnings} />
         <Refusal message={failure} />
         <div class="row end" ref={buttons}>
           <button type="button" onClick={closeDialog}>

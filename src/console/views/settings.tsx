@@ -66,11 +66,10 @@ function EditSetting({ entry, noun, owner }: Owner & { entry: ConfigEntry }): VN
   const change: ConfigChange = isSet ? { set: { [name]: value } } : { unset: [name] };
   const path = all ? '/cluster/configs' : `/${noun}s/${pathSegment(owner)}/configs`;
   const mayDelete = /retention|cleanup\.policy/.test(name);
-  async function save(): Promise<void> {
+  async function save(_plan: undefined, warn: (warning: string) => void): Promise<void> {
     const [target, body] = noun === 'group' ? ['/group/configs', { id: owner, ...change }] : [path, change];
     const { warnings } = await send<ChangedConfigs>('PATCH', target, body);
-    // A toast would be gone before the user has read it.
-    if (warnings.length > 0) throw new Error(`Saved, but ${warnings.join('; ')}`);
+    warnings.forEach(warn);
   }
   return (
     <Change
