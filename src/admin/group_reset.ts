@@ -1,8 +1,8 @@
 import { AdminError } from './admin_error.ts';
 import type { ClusterClient } from './cluster_client.ts';
-import { committedOffsets, mayHideOffsets } from './group_offsets.ts';
+import { committedOffsets, mayHideOffsets, type CommittedOffset } from './group_offsets.ts';
 import { findGroup } from './groups.ts';
-import { epochEnds } from './offset_epochs.ts';
+import { findCuts } from './offset_epochs.ts';
 import { offsetsAt } from './offsets.ts';
 import { chosenPartitions, comparePartitions, existingTopics, partitionName, partitionsText } from './partitions.ts';
 import type { ResetPlan, ResetRequest } from './shapes/groups.ts';
@@ -32,15 +32,9 @@ export async function planReset(cluster: ClusterClient, { id, to, topics }: Rese
   const atTime = to.kind === 'time' ? await offsetsAt(cluster, partitions, to.timeMs) : [];
   const starts = await offsetsAt(cluster, partitions, 'earliest');
   const ends = await offsetsAt(cluster, partitions, 'latest');
-  const chosen = new Set(to.kind === 'shift' || to.kind === 'group' ? partitions.map(partitionName) : []);
-  const continued = source.filter((one) => chosen.has(partitionName(one)));
-  // After an unclean election, a consumer goes back to the end of its epoch. It has not read the records that follow now.
-  const notes = new Map<string, string>();
-  for (const [name, end] of await cluster.retrying(() => epochEnds(cluster, continued))) {
-    if (end >= sourceOffsets!.get(name)!) continue;
-    sourceOffsets!.set(name, BigInt(end));
-    notes.set(name, `the log was cut at ${end} after the commit`);
-  }
+  const ownCuts = await cutsIn(cluster, partitions, own);
+  const cuts = source === own ? ownCuts : await cutsIn(cluster, partitions, source);
+  for (const [name, cut] of cuts) sourceOffsets!.set(name, BigInt(cut));
   const wantedIn = (name: string, at: number): number | bigint => {
     if (to.kind === 'offset') return to.offset;
     if (to.kind !== 'shift' && to.kind !== 'group') {
@@ -55,7 +49,7 @@ export async function planReset(cluster: ClusterClient, { id, to, topics }: Rese
     const name = partitionName({ topic, partition });
     const [wanted, startOffset, endOffset] = [wantedIn(name, at), starts[at]!, ends[at]!];
     const offset = Math.max(startOffset, Math.min(Number(wanted), endOffset));
-    let note = notes.get(name) ?? null;
+    let note = cuts.has(name) ? `the log seems cut at ${cuts.get(name)} since the commit` : null;
     if (wanted < startOffset) note = `${wanted} is before the start`;
     else if (wanted > endOffset) note = `${wanted} is beyond the end`;
     else if (to.kind === 'time' && offset === endOffset) note = 'no record is that new';
@@ -74,7 +68,27 @@ export async function planReset(cluster: ClusterClient, { id, to, topics }: Rese
     ? [`this leaves out any offsets of group ${sourceId} in topics that you may not describe`]
     : [];
   if (topics === undefined) warnings.push(...scopeWarnings(to, own, offsets));
+  const passed = offsets.filter(
+    (one) => one.offset > Math.max(one.startOffset, ownCuts.get(partitionName(one)) ?? Infinity),
+  );
+  if (passed.length > 0) {
+    warnings.push(
+      `this can skip unread records of ${partitionsText(passed)}, where the log seems cut since the commit; a shift by 0 skips none`,
+    );
+  }
   return { id, members: group?.members.length ?? 0, offsets, warnings };
+}
+
+/** Returns where these partitions were cut after their commits, by `partitionName`. */
+async function cutsIn(
+  cluster: ClusterClient,
+  partitions: readonly TopicPartition[],
+  commits: readonly CommittedOffset[],
+): Promise<Map<string, number>> {
+  const names = new Set(partitions.map(partitionName));
+  const chosen = commits.filter((one) => names.has(partitionName(one)));
+  const cuts = await cluster.retrying(() => findCuts(cluster, chosen));
+  return new Map(Array.from(cuts, ([one, cut]) => [partitionName(one), cut]));
 }
 
 /** Warns where a reset without topics covers other partitions than the group has, so that a replay would lack records. */

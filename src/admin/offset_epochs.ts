@@ -13,6 +13,11 @@ interface Position extends TopicPartition {
   readonly offset: number;
 }
 
+interface Commit extends TopicPartition {
+  readonly committed: number | bigint;
+  readonly leaderEpoch: number;
+}
+
 /** A binary search for the first epoch that ends at or behind the offset. */
 interface Search extends Position {
   readonly leaderId: number;
@@ -46,11 +51,31 @@ export async function epochsBefore(
   return new Map(known.map((one) => [partitionName(one), one.found]));
 }
 
-/** Returns where each epoch ends in its leader's log, by `partitionName`. Leaves out the epochs that are not known. */
-export async function epochEnds(
+/**
+ * Returns the commits that lie beyond the end of their epoch, each with that end. The log was cut there after the commit, as by
+ * an unclean election, so the group has not read the records that follow now. An outdated epoch from sarama looks the same.
+ */
+export async function findCuts<One extends Commit>(
   cluster: ClusterClient,
-  epochs: readonly (TopicPartition & { readonly leaderEpoch: number })[],
-): Promise<Map<string, number>> {
+  commits: readonly One[],
+): Promise<Map<One, number>> {
+  const cuts = new Map<One, number>();
+  for (let left = commits; left.length > 0;) {
+    // A request can ask for one epoch of each partition.
+    const asked = new Map(left.map((one) => [partitionName(one), one]));
+    const ends = await epochEnds(cluster, [...asked.values()]);
+    const isAsked = (one: One): boolean => one.leaderEpoch === asked.get(partitionName(one))!.leaderEpoch;
+    for (const one of left.filter(isAsked)) {
+      const end = ends.get(partitionName(one)) ?? Infinity;
+      if (end < one.committed) cuts.set(one, end);
+    }
+    left = left.filter((one) => !isAsked(one));
+  }
+  return cuts;
+}
+
+/** Returns where each epoch ends in its leader's log, by `partitionName`. Leaves out the epochs that are not known. */
+async function epochEnds(cluster: ClusterClient, epochs: readonly Commit[]): Promise<Map<string, number>> {
   const ends = new Map<string, number>();
   const known = epochs.filter(({ leaderEpoch }) => leaderEpoch >= 0);
   if (known.length === 0) return ends;

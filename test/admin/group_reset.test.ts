@@ -55,6 +55,12 @@ test('a copy or a shift does not skip the records that have replaced those which
   deepEqual(planned, [100, 99, 50, 150]);
 });
 
+test('a step back warns if it skips the records that have replaced those which the group has read', async () => {
+  const warningsAt = async (offset: number) =>
+    (await planReset(clusterOf(150n, 3), { id: 'g', to: { kind: 'offset', offset } })).warnings.length;
+  deepEqual([await warningsAt(140), await warningsAt(100)], [1, 0]);
+});
+
 test('a plan warns if only the coordinator hides topics from the user', async () => {
   const request = { id: 'g', to: { kind: 'earliest' } } as const;
   const metadataAt = () => ({ topics: [{ errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, partitions: [] }] });

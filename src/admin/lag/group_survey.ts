@@ -1,6 +1,6 @@
 import { ErrorCode } from '../../protocol/errors.ts';
 import type { MetadataResponse } from '../../protocol/schema/03_metadata.ts';
-import { AdminError } from '../admin_error.ts';
+import { AdminError, orFailure } from '../admin_error.ts';
 import { distinctNodes } from '../brokers.ts';
 import type { ClusterClient } from '../cluster_client.ts';
 import { describeGroups, withoutMembers, type DescribedGroup } from '../group_members.ts';
@@ -8,6 +8,7 @@ import { committedOffsets, fetchOffsets, type CommittedOffset } from '../group_o
 import { existingGroup } from '../groups.ts';
 import { batchesOf, wholePage } from '../lists.ts';
 import { withNewestLeaders } from '../newest_leaders.ts';
+import { findCuts } from '../offset_epochs.ts';
 import { listOffsets } from '../offsets.ts';
 import { byTopic, comparePartitions, isTopicName, partitionName } from '../partitions.ts';
 import { clientCodecs } from '../records/record_bytes.ts';
@@ -19,6 +20,7 @@ import { LagMeter, type CommittedGroup } from './lag_meter.ts';
 import type { LogEnds, NamedTopic } from './leader.ts';
 
 type Topics = Pick<MetadataResponse, 'topics'>;
+type Cuts = ReadonlyMap<CommittedOffset, number | null>;
 
 interface LedTopic extends NamedTopic {
   readonly leaders: ReadonlyMap<number, ClientLeader>;
@@ -27,6 +29,7 @@ interface LedTopic extends NamedTopic {
 /** A group whose partitions, by name, still lack their ends and lags. */
 interface Unmeasured {
   readonly group: DescribedGroup;
+  readonly offsets: readonly CommittedOffset[];
   readonly rows: Map<string, PartitionLag>;
 }
 
@@ -103,7 +106,8 @@ export class GroupSurvey {
     const { ends, missing: missingEnds } = await endsOf(cluster, partitions, { topics });
     const leaders = this.#learnLeaders({ topics }, ends);
     const topicIds = new Map(Array.from(this.#topicsById.values(), ({ name, id }) => [name, id]));
-    const measured = await this.#meter.measure(groups.map((group) => committedGroupOf(group, topicIds)));
+    const cuts = await cutsOf(cluster, groups, { topics }, ends);
+    const measured = await this.#meter.measure(groups.map((group) => committedGroupOf(group, topicIds, cuts)));
     const missing = distinctNodes(missingEnds, ...leaders.map((leader) => leader.missing));
     const details = groups.map(({ group, rows }, at) => {
       for (const [name, row] of rows) {
@@ -159,7 +163,7 @@ function unmeasured(group: DescribedGroup, offsets: readonly CommittedOffset[]):
   for (const { topic, partition, committed } of offsets) {
     rows.set(partitionName({ topic, partition }), { topic, partition, ...UNKNOWN, committed: String(committed) });
   }
-  return { group, rows };
+  return { group, offsets, rows };
 }
 
 /**
@@ -184,12 +188,41 @@ function addOwners({ group, rows }: Unmeasured, sizes: ReadonlyMap<string | null
   }
 }
 
-function committedGroupOf({ group, rows }: Unmeasured, topicIds: ReadonlyMap<string, string>): CommittedGroup {
-  const committed = rows.values().filter((row) => row.committed !== null && topicIds.has(row.topic));
+/**
+ * Returns where stopped groups must go on if a log was cut after their commit, or null if that is not known. Members have
+ * chosen their place already, and those of sarama keep committing an outdated epoch.
+ */
+async function cutsOf(
+  cluster: ClusterClient,
+  groups: readonly Unmeasured[],
+  { topics }: Topics,
+  ends: ReadonlyMap<string, LogEnds>,
+): Promise<Cuts> {
+  const epochs = new Map<string, number>(
+    topics.flatMap(({ name, partitions }) =>
+      partitions.map((one) => [`${name}-${one.partitionIndex}`, one.leaderEpoch]),
+    ),
+  );
+  const older = groups
+    .flatMap(({ group, offsets }) => (group.state === 'Empty' ? offsets : []))
+    .filter(
+      (one) =>
+        ends.has(partitionName(one)) && one.leaderEpoch >= 0 && one.leaderEpoch < epochs.get(partitionName(one))!,
+    );
+  const cuts = await orFailure(findCuts(cluster, older));
+  return cuts instanceof AdminError ? new Map(older.map((one) => [one, null])) : cuts;
+}
+
+function committedGroupOf(
+  { group, offsets }: Unmeasured,
+  topicIds: ReadonlyMap<string, string>,
+  cuts: Cuts,
+): CommittedGroup {
+  const committed = offsets.filter((row) => cuts.get(row) !== null && topicIds.has(row.topic));
   const topics = byTopic(committed, (row) => row).map(({ name, partitions }) => ({
     topicId: topicIds.get(name)!,
     partitions: partitions.map((row) => row.partition),
-    offsets: partitions.map((row) => Number(row.committed)),
+    offsets: partitions.map((row) => cuts.get(row) ?? Number(row.committed)),
   }));
   return { id: group.id, topics };
 }
