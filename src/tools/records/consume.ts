@@ -2,7 +2,8 @@ import { once } from 'node:events';
 import { AdminError, orFailure } from '../../admin/admin_error.ts';
 import type { ClusterClient } from '../../admin/cluster_client.ts';
 import { topicConfigs } from '../../admin/configs.ts';
-import { chosenPartitions, existingTopics } from '../../admin/partitions.ts';
+import { findCuts } from '../../admin/offset_epochs.ts';
+import { chosenPartitions, existingTopics, partitionName, partitionsText } from '../../admin/partitions.ts';
 import type { ReadRange } from '../../admin/records/fetched_records.ts';
 import { GroupMember, type Assignment, type GroupPosition } from '../../admin/records/group_member.ts';
 import { offsetsOf, rangesOf, withEpochs, type Position } from '../../admin/records/read_ranges.ts';
@@ -169,8 +170,14 @@ async function readAssignment(
 ): Promise<void> {
   const { cluster, until, printer } = reading;
   const signal = AbortSignal.any([reading.signal, revoked]);
-  const committed = await member.committed(partitions);
+  const committed = await backToCuts(reading, partitions, await member.committed(partitions));
   const ranges = await findRanges(reading, partitions, committed);
+  const passed = ranges.filter(({ offset, endOffset }) => offset > endOffset);
+  if (passed.length > 0 && until.some((limit) => typeof limit === 'object' && 'timeMs' in limit)) {
+    reading.warn?.(
+      `the group is already past the end for --until in ${partitionsText(passed)}, so any older records there stay unread`,
+    );
+  }
   // Otherwise `--from end` would skip the records that arrive during the next rebalance.
   const fresh = ranges.filter((_, at) => committed[at] === null);
   for (const range of fresh) {
@@ -185,6 +192,24 @@ async function readAssignment(
   for await (const records of reader) await printer.print(records, signal, (range) => member.mark(range));
   if (until.length === 0 && !signal.aborted) await once(signal, 'abort');
   while (!signal.aborted && (await member.expectsAssignment())) await cluster.pause(ASSIGNMENT_PAUSE_MS);
+}
+
+/** Moves committed positions back to where their logs were cut. A fetch tells that too, but none is sent from the end or beyond it. */
+async function backToCuts(
+  { cluster, signal, patienceMs, warn }: Reading,
+  partitions: readonly TopicPartition[],
+  positions: readonly (GroupPosition | null)[],
+): Promise<(GroupPosition | null)[]> {
+  const commits = positions.map((one, at) => ({
+    ...partitions[at]!,
+    committed: one?.offset ?? 0,
+    leaderEpoch: one?.lastEpoch ?? -1,
+  }));
+  const cuts = await cluster.retrying(() => findCuts(cluster, signal.aborted ? [] : commits), patienceMs);
+  for (const [one, cut] of cuts) {
+    warn?.(`partition ${partitionName(one)} has lost records that were already read; going on at offset ${cut}`);
+  }
+  return commits.map((one, at) => (cuts.has(one) ? { offset: cuts.get(one)! } : (positions[at] ?? null)));
 }
 
 /** Waits for partitions without a leader, and returns no ranges after Ctrl-C. */

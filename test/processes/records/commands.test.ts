@@ -233,6 +233,15 @@ describe('consume', { timeout: hangLimitMs }, () => {
     equal(await consume('paid -e -f %v --uncommitted'), 'AbCde');
   });
 
+  test('warns if a group has passed a record that is too new for --until', async () => {
+    await produce('unordered -p 0', 'new');
+    await consume('unordered -g unordered -e');
+    await produce('unordered -p 0 --timestamp 3h', 'old');
+    const late = run('consume unordered -g unordered --until 1h');
+    await late.text();
+    match(late.complained, /past the end for --until in unordered-0/);
+  });
+
   test('fails if Ctrl-C comes before the end that it was given', async () => {
     await produce('saved', numberedLines(30_000));
     const beforeWrite = ({ interruption }: Run): null => (interruption.abort(), null);

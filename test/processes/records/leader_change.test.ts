@@ -5,6 +5,7 @@ import { PassThrough } from 'node:stream';
 import { test } from 'node:test';
 import { startCluster } from '../../../src/start_cluster.ts';
 import { BrokerProcess, skipOnKafka } from '../broker_process.ts';
+import { CommandRunner } from '../commands/command_runner.ts';
 import { hangLimitMs } from '../hang_limit.ts';
 import { freePort } from '../kafka_process.ts';
 import { WireClient } from '../wire_client.ts';
@@ -36,8 +37,9 @@ test(
     const produce = (input: string) => new Run(`127.0.0.1:${port}`, 'produce cut -p 0', { input }).text();
     await produce('kept');
     await produce('lost');
-    const readInGroup = () => new Run(`127.0.0.1:${port}`, 'consume cut -g nightly -e').text();
+    const readInGroup = (id = 'nightly') => new Run(`127.0.0.1:${port}`, `consume cut -g ${id} -e`).text();
     equal(await readInGroup(), 'kept\nlost\n');
+    await readInGroup('hourly');
     const [fetched, replaced] = [Promise.withResolvers<void>(), Promise.withResolvers<null>()];
     const consumer = new Run(`127.0.0.1:${port}`, 'consume cut -p 0', {
       beforeWrite() {
@@ -52,7 +54,10 @@ test(
     const firstBatchBytes = 12 + readFileSync(segment).readInt32BE(8);
     truncateSync(segment, firstBatchBytes);
     await using _restarted = await BrokerProcess.start({ shards: 1, port, dataDirectory, overrides });
-    await produce('new\nlast');
+    await produce('new');
+    equal(await readInGroup('hourly'), 'new\n');
+    match(await new CommandRunner(`127.0.0.1:${port}`).expect('group lag nightly -o json'), /"lagRecords":1,/);
+    await produce('last');
     replaced.resolve(null);
     await consumer.printed(/last/);
     equal(await consumer.stop(), 'kept\nlost\nnew\nlast\n');
