@@ -254,7 +254,10 @@ export class OffsetCommits {
     if (isTransactional) return ErrorCode.NONE;
     // The member knows the new generation, but not the partitions that it gets there.
     if (group.phase === 'CompletingRebalance') return ErrorCode.REBALANCE_IN_PROGRESS;
-    rebalances.heard(group.members.get(memberId)!);
+    const member = group.members.get(memberId)!;
+    // A commit of any other epoch may be late, and its partitions may have had another owner since.
+    if (generation !== group.generation && generation !== member.inheritedEpoch) return ErrorCode.REBALANCE_IN_PROGRESS;
+    rebalances.heard(member);
     return ErrorCode.NONE;
   }
 

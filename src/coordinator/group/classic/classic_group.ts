@@ -31,7 +31,7 @@ export type GroupPhase = 'Dead' | 'Empty' | 'PreparingRebalance' | 'CompletingRe
 export class ClassicGroup {
   readonly type = 'classic';
   readonly id: string;
-  /** Counts completed joins. A member of an earlier generation may neither commit nor send heartbeats. */
+  /** Counts completed joins. It fences the requests of earlier generations: see `acceptsGeneration`. */
   generation = 0;
   /** The protocol that all members have agreed on. */
   protocol: string | null = null;

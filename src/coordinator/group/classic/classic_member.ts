@@ -43,6 +43,8 @@ export class ClassicMember implements MemberFacts {
   readonly session: Deadline;
   /** True until the member's first join is complete. Until then its session can expire even while it waits. */
   isNew = false;
+  /** The member's epoch when its consumer group became classic. No record has it, so it is -1 after a load. */
+  inheritedEpoch = -1;
   /**
    * Answers the member's waiting JoinGroup; null if there is none. Only `ClassicGroup` sets it, to count the members.
    */

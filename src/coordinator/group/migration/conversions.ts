@@ -232,7 +232,9 @@ export class Conversions {
       const { epoch, assigned } = group.currentOf(id);
       const assignment = embedded.writeAssignment(partitionsOf(assigned), protocols[0]?.metadata ?? NO_BYTES);
       const facts = { ...member, id, sessionTimeoutMs, protocols, assignment };
-      classic.add(rebalances.createMember(classic, facts), CONSUMER_PROTOCOL);
+      const converted = rebalances.createMember(classic, facts);
+      converted.inheritedEpoch = epoch;
+      classic.add(converted, CONSUMER_PROTOCOL);
       classic.generation = Math.max(classic.generation, epoch);
     }
     classic.inheritedGeneration = classic.generation;

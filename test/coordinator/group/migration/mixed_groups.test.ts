@@ -233,3 +233,18 @@ test('a member that is busy during a downgrade is asked to join, and keeps its g
     equal(next.heartbeat(busy.id, former), ErrorCode.ILLEGAL_GENERATION);
   }
 });
+
+test('a late commit does not overwrite the offset of the next owner after a downgrade', () => {
+  const { groups, classic, modern } = classicGroup();
+  const late = { memberId: classic.id, generationIdOrMemberEpoch: classic.generation };
+  settle(modern, classic);
+  const partition = modern.owned[0]!;
+  groups.commit({ [partition]: 100 }, { memberId: modern.id, generationIdOrMemberEpoch: modern.epoch });
+  modern.heartbeat(-1);
+  for (const isRestarted of [false, true]) {
+    const coordinator = isRestarted ? groups.restarted() : groups;
+    const { topics } = coordinator.commit({ [partition]: 5 }, late).answer!;
+    equal(topics[0]!.partitions[0]!.errorCode, REBALANCE_IN_PROGRESS);
+    deepEqual(coordinator.fetched(), { [`${TOPIC}-${partition}`]: 100 });
+  }
+});
