@@ -127,14 +127,14 @@ export class MixedGroups {
     const { consumers, groups } = this.#options;
     const { memberId } = request;
     const refusal = checkGeneration(group, request);
-    const mustJoin = refusal === ErrorCode.REBALANCE_IN_PROGRESS;
-    if (refusal !== ErrorCode.NONE && !mustJoin) return refusal;
+    if (refusal !== ErrorCode.NONE && refusal !== ErrorCode.REBALANCE_IN_PROGRESS) return refusal;
     consumers.members.sessions.heard(group, memberId);
     // The policy may keep a group without any member of the consumer protocol. It still needs new targets.
     consumers.refresh(group);
     this.#downgradeIfDue(group, memberId);
     if (!groups.has(group)) return null;
-    return mustJoin || canAdvance(group, memberId) ? this.#askToJoin(group, memberId) : ErrorCode.NONE;
+    // An old generation alone starts no rebalance timeout, because nobody may read the response to a late heartbeat.
+    return canAdvance(group, memberId) ? this.#askToJoin(group, memberId) : refusal;
   }
 
   /** Removes members of either protocol, as administrators do. `answer` gets the error of the log, and one for each member. */

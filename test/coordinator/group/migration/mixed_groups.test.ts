@@ -248,3 +248,18 @@ test('a late commit does not overwrite the offset of the next owner after a down
     deepEqual(coordinator.fetched(), { [`${TOPIC}-${partition}`]: 100 });
   }
 });
+
+test('a late heartbeat does not start the rebalance timeout of a settled member', () => {
+  const { groups, classic, modern } = mixedGroup();
+  const former = classic.generation;
+  groups.pass(20_000);
+  classic.owned = [];
+  classic.poll();
+  settle(modern, classic);
+  equal(groups.heartbeat(classic.id, former), REBALANCE_IN_PROGRESS);
+  for (let round = 0; round < 20; round++) {
+    groups.pass(5000);
+    modern.poll();
+    equal(classic.heartbeat(), 0);
+  }
+});
