@@ -27,7 +27,9 @@ export function ownershipError(
     if (isPresentEpoch && !group.isSubscribedTo(topic.name)) continue;
     const key = group.keyOf(topic) ?? '';
     const since = current.assigned.get(key)?.get(partition) ?? current.revoked.get(key)?.get(partition);
-    if (since === undefined || since > epoch) return staleError(group, memberId);
+    if (since !== undefined && since <= epoch) continue;
+    const mustJoin = !isTransactional && hasMissedEpoch(group, memberId, epoch);
+    return mustJoin ? ErrorCode.REBALANCE_IN_PROGRESS : staleError(group, memberId);
   }
   return ErrorCode.NONE;
 }
@@ -36,6 +38,15 @@ export function ownershipError(
 export function epochError(group: AssignedGroup, memberId: string, epoch: number): ErrorCode {
   if (group.members.get(memberId) === undefined) return ErrorCode.UNKNOWN_MEMBER_ID;
   return epoch === group.currentOf(memberId).epoch ? ErrorCode.NONE : staleError(group, memberId);
+}
+
+/**
+ * Whether a downgrade and an upgrade may have raised the epoch of a classic member while it was busy. It still has its partitions,
+ * and would drop them after ILLEGAL_GENERATION.
+ */
+export function hasMissedEpoch(group: AssignedGroup, memberId: string, sent: number): boolean {
+  const { epoch, previousEpoch } = group.currentOf(memberId);
+  return group.speaksClassic(memberId) && sent > previousEpoch && sent < epoch;
 }
 
 function staleError(group: AssignedGroup, memberId: string): ErrorCode {

@@ -8,6 +8,7 @@ import type { RecordSink } from '../../coordinator_state.ts';
 import type { RejectionLog } from '../../rejection_log.ts';
 import { MemberEpoch, NO_PARTITIONS, partitionsOf } from '../assigned/assignment.ts';
 import { TOO_LARGE, type GroupWrites } from '../assigned/group_writes.ts';
+import { hasMissedEpoch } from '../assigned/member_offsets.ts';
 import { checkMember } from '../assigned/members.ts';
 import {
   joinRejection,
@@ -217,11 +218,8 @@ function checkGeneration(group: ConsumerGroup, request: HeartbeatRequest): Error
   const refusal = checkMember(group, { memberId, instanceId: groupInstanceId });
   if (refusal !== null) return refusal.errorCode;
   if (!group.speaksClassic(memberId)) return ErrorCode.UNKNOWN_MEMBER_ID;
-  const { epoch, previousEpoch } = group.currentOf(memberId);
-  if (generationId === epoch) return ErrorCode.NONE;
-  // A downgrade and an upgrade can raise the epoch of a member that is busy. It still has its partitions.
-  const hasMissedEpoch = generationId > previousEpoch && generationId < epoch;
-  return hasMissedEpoch ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.ILLEGAL_GENERATION;
+  if (generationId === group.currentOf(memberId).epoch) return ErrorCode.NONE;
+  return hasMissedEpoch(group, memberId, generationId) ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.ILLEGAL_GENERATION;
 }
 
 /** A join interrupts an eager member, so one that waits for partitions joins only when all of them are free. */

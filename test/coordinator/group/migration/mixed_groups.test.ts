@@ -222,7 +222,10 @@ test('a member that is busy during a downgrade is asked to join, and keeps its g
     groups.commit({ 3: 9 }, sender, 7);
     deepEqual(groups.fetched(), { [`${TOPIC}-3`]: 9 });
     deepEqual(groups.commitInTransaction({ 3: 10 }, sender).read(), [ErrorCode.ILLEGAL_GENERATION]);
-    if (isUpgradedAgain) modern.heartbeat(0);
+    if (isUpgradedAgain) {
+      modern.heartbeat(0);
+      equal(groups.commit({ 3: 10 }, sender).answer!.topics[0]!.partitions[0]!.errorCode, REBALANCE_IN_PROGRESS);
+    }
     equal(busy.heartbeat(), REBALANCE_IN_PROGRESS);
     const next = (busy.groups = other.groups = groups.restarted());
     deepEqual([busy.heartbeat(), busy.sync().answer!.errorCode], [REBALANCE_IN_PROGRESS, REBALANCE_IN_PROGRESS]);
