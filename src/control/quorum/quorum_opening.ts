@@ -44,11 +44,11 @@ export function openMetadataLog(ports: ControlPorts, config: NodeConfig, directo
   return findIgnoredVoters(config, files) ?? findLostVote(config, directories, files) ?? files;
 }
 
-/** Adds to the reason why a quorum's log cannot be opened what a node with other controllers can do about damage. */
+/** Adds to the reason why a quorum's log cannot be opened what to do about a full disk or, with other controllers, damage. */
 export function withRemedy(problem: string, { quorum }: NodeConfig): string {
-  return quorum.isOnlyMember
-    ? problem
-    : `${problem.replace(/\.$/, '')}. Damaged files can be replaced. ${REJOINING_ADVICE}`;
+  const reason = problem.replace(/\.$/, '');
+  if (/\b(?:ENOSPC|EDQUOT)\b/.test(reason)) return `${reason}. Free some disk space, and start the node again.`;
+  return quorum.isOnlyMember ? problem : `${reason}. Damaged files can be replaced. ${REJOINING_ADVICE}`;
 }
 
 /** Opens the log of a quorum, and reports what is wrong with its files. Returns an error message like `QuorumLog.open`. */

@@ -1,7 +1,8 @@
 import { equal, match } from 'node:assert/strict';
 import { test } from 'node:test';
+import type { NodeConfig } from '../../../src/config/node_config.ts';
 import type { QuorumVoter } from '../../../src/consensus/voter.ts';
-import { findLostVote } from '../../../src/control/quorum/quorum_opening.ts';
+import { findLostVote, withRemedy } from '../../../src/control/quorum/quorum_opening.ts';
 import type { LogDir } from '../../../src/log-dirs/log_dirs.ts';
 import { voterOf } from '../../metadata/quorum_log_fixture.ts';
 
@@ -24,4 +25,10 @@ test('the only controller says how it gets its vote back if its metadata log was
     /Move __cluster_metadata-0 back to \/data, and set metadata\.log\.dir/,
   );
   match(problem([voterOf(1)], 'new')!, new RegExp(`set directory.id=${directoryId} in /metadata/meta.properties`));
+});
+
+test('a full disk is no reason to replace the files of a quorum', () => {
+  const member = { quorum: { isOnlyMember: false } } as NodeConfig;
+  match(withRemedy('write: ENOSPC', member), /ENOSPC\. Free some disk space, and start the node again\.$/);
+  match(withRemedy('read: EIO', member), /Damaged files can be replaced/);
 });
