@@ -60,7 +60,8 @@ export class LateRequests {
     const state = this.#suspects.get(connection);
     if (state === 'unchecked') this.#awaitEnd(connection);
     if (state === 'unchecked' || state === 'waiting') return false;
-    if (state === 'given up' || (this.#suspects.delete(connection) && connection.hasEnded)) {
+    const hasWaited = this.#suspects.delete(connection) || connection.isCatchingUp;
+    if (state === 'given up' || (hasWaited && connection.hasEnded)) {
       this.#connections.drop(connection, GIVEN_UP);
       return false;
     }

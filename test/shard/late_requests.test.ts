@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { ApiKey } from '../../src/protocol/api_keys.ts';
 import { LateRequests } from '../../src/shard/late_requests.ts';
-import { PAUSED_FOR_ARENA } from '../../src/shard/network/connection.ts';
+import { PAUSED_FOR_ARENA, PAUSED_FOR_QUEUE, type Connection } from '../../src/shard/network/connection.ts';
 import { SmallShard } from './small_shard.ts';
 
 /** Returns a connection on a shard whose timers run only when the test calls them. */
@@ -19,6 +19,14 @@ function setUp(context: TestContext) {
   shard.connect();
   const [connection] = shard.connections.all();
   return { shard, timers, deferred, connection: connection!, late: new LateRequests(shard.connections, clock) };
+}
+
+function receiveFrames(connection: Connection, count: number, bytes: number): void {
+  for (let frame = 0; frame < count; frame++) {
+    const { buffer, byteOffset } = connection.destination();
+    new DataView(buffer).setInt32(byteOffset, bytes - 4);
+    connection.received(bytes);
+  }
 }
 
 test('a busy shard reads the socket again before it admits a change that has waited (I7)', (context) => {
@@ -96,12 +104,29 @@ test('a change waits for all that has gathered, but not for a client that keeps 
   const rounds = [100, 100, 100, 20_000, 20_000, 20_000, 20_000, 100, 100, 100, 100];
   const admittedIn = rounds.findIndex((bytes) => {
     shard.nowMs += 50;
-    const { buffer, byteOffset } = connection.destination();
-    new DataView(buffer).setInt32(byteOffset, bytes - 4);
-    connection.received(bytes);
+    receiveFrames(connection, 1, bytes);
     timers.pop()!();
     deferred.pop()!();
     return late.admit(connection, ApiKey.OffsetCommit);
   });
   assert.equal(admittedIn, rounds.length - 1);
+});
+
+test('reading goes on behind a queue that was read ahead, until the client leaves or the queue is full', (context) => {
+  for (const leaves of [true, false]) {
+    const { shard, timers, deferred, connection, late } = setUp(context);
+    late.beginTurn(shard.nowMs);
+    shard.nowMs += 3000;
+    assert.equal(late.admit(connection, ApiKey.OffsetCommit), false);
+    receiveFrames(connection, 100, 20);
+    timers.pop()!();
+    deferred.pop()!();
+    assert.equal(late.admit(connection, ApiKey.OffsetCommit), true);
+    assert.equal(connection.isPausedFor(PAUSED_FOR_QUEUE), false);
+
+    if (leaves) connection.hasEnded = true;
+    else receiveFrames(connection, 9900, 20);
+    assert.equal(connection.isPausedFor(PAUSED_FOR_QUEUE), !leaves);
+    assert.equal(late.admit(connection, ApiKey.OffsetCommit), !leaves);
+  }
 });

@@ -72,6 +72,8 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
   hasSentChange = false;
   /** True during `readAhead`. */
   isReadingAhead = false;
+  /** True while reading goes on behind the long queue that `readAhead` has left. A pause would be the next delay to check. */
+  isCatchingUp = false;
   /** What has arrived in the current round of `readAhead`. */
   readAheadBytes = 0;
   /** Since when the oldest queued frame has been the next to begin. */

@@ -216,6 +216,7 @@ export class Connections {
   /** Stops reading if enough frames are queued. Behind a paused request one is enough, because it may wait for seconds. */
   limitQueue(connection: Connection): void {
     if (connection.frames.size < (connection.hasPausedRequest ? 1 : queuedFramesMax(connection))) return;
+    connection.isCatchingUp = false;
     connection.pause(PAUSED_FOR_QUEUE);
     this.#host.stopWaiting(connection);
   }
@@ -245,6 +246,7 @@ export class Connections {
       const mayHaveMore = connection.lastActivityMs > startMs && !isStillSending;
       if (!isGone && (!wasRead || mayHaveMore) && !this.#isStopping && this.nowMs() < untilMs) return read();
       connection.isReadingAhead = false;
+      connection.isCatchingUp = connection.frames.size >= QUEUED_FRAMES_MAX;
       if (connection.isOpen) this.limitQueue(connection);
       proceed(wasRead && !isGone);
     };
@@ -254,6 +256,7 @@ export class Connections {
   /** Called after a frame has left the queue. Resumes reading if the queue is short enough. */
   begun(connection: Connection): void {
     if (connection.login !== null) this.#logins.recount(connection);
+    if (connection.frames.size === 0) connection.isCatchingUp = false;
     if (connection.frames.size <= queuedFramesMax(connection) / 2) connection.resume(PAUSED_FOR_QUEUE);
   }
 
@@ -530,7 +533,8 @@ export class Connections {
 /** Returns the number of queued requests from which on a connection is not read. */
 function queuedFramesMax(connection: Connection): number {
   if (connection.isStranger) return STRANGER_FRAMES_MAX;
-  return connection.isReadingAhead ? READ_AHEAD_FRAMES_MAX : QUEUED_FRAMES_MAX;
+  const mayCatchUp = connection.isCatchingUp && connection.waitingBytes < GATHERED_BYTES_MAX;
+  return connection.isReadingAhead || mayCatchUp ? READ_AHEAD_FRAMES_MAX : QUEUED_FRAMES_MAX;
 }
 
 const QUEUED_FRAMES_MAX = 64;
