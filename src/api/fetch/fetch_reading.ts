@@ -187,6 +187,8 @@ export class FetchReading {
       const hint = host.readPosition(request, slot, askedOffset);
       hint.copyFrom(position);
       hint.offset = askedOffset;
+      // One batch tells other clients where to continue. It has no record that a transaction could have aborted.
+      return this.#accept(plan, piece, dropEmptyBatches(piece, result.bytes));
     }
     if (plan.readCommitted && !result.isPartial && !this.#collectAborted(plan, at, result.next.offset, host)) {
       return true;

@@ -30,11 +30,15 @@ const SEGMENTS = [
 ];
 
 /** Starts a node that finds these segments after a crash. An entry 0 is a batch that compaction has emptied. */
-function nodeWithTransactions(segments = SEGMENTS, policy = 'delete'): { small: SmallNode; firstMs: number } {
+function nodeWithTransactions(
+  segments = SEGMENTS,
+  policy = 'delete',
+  numPartitions = 1,
+): { small: SmallNode; firstMs: number } {
   const small = new SmallNode();
   const { node, world } = small;
   const configs = [{ name: 'cleanup.policy', value: policy }];
-  const topics = [{ name: 'orders', numPartitions: 1, replicationFactor: 1, assignments: [], configs }];
+  const topics = [{ name: 'orders', numPartitions, replicationFactor: 1, assignments: [], configs }];
   small.ask(creation, { topics });
   world.runFor(1000);
   node.kill();
@@ -43,14 +47,16 @@ function nodeWithTransactions(segments = SEGMENTS, policy = 'delete'): { small: 
   const firstMs = Math.floor(node.wall.nowMs());
   let offset = 0;
   for (const segment of segments) {
-    const path = segmentPath('/data/orders-0', offset, '.log');
+    const baseOffset = offset;
     const batches = segment.map((id) => {
       if (id === 0) return withoutRecords(makeBatch({ timestamps: [firstMs], baseOffset: offset++ }));
       const kind = id < 0 ? { marker: { isAbort: true, coordinatorEpoch: 0 } } : { isTransactional: true };
       const producer = { id: Math.abs(id), epoch: 0, baseSequence: id < 0 ? -1 : 0, ...kind };
       return makeBatch({ timestamps: [firstMs + offset], baseOffset: offset++, producer });
     });
-    putFile(disk, path, concatenated(batches));
+    for (let partition = 0; partition < numPartitions; partition++) {
+      putFile(disk, segmentPath(`/data/orders-${partition}`, baseOffset, '.log'), concatenated(batches));
+    }
   }
   node.start();
   small.runUntil(() => node.state === 'up');
@@ -134,6 +140,22 @@ test('a consumer like kafkajs gets past more emptied segments than one fetch ski
   assert.deepEqual(ask(2).offsets, [130]);
   assert.deepEqual(ask(2), { offsets: [143, 144], stable: 145, aborted: ['2 from 143'] });
   assert.deepEqual(ask(0).offsets, [0, 1, 2]);
+});
+
+test('a partition keeps its progress through emptied segments when another has used up the skips of a fetch', () => {
+  const segments = [[1, -1, 0], ...Array.from({ length: 140 }, () => [0]), [2, -2]];
+  const { small } = nodeWithTransactions(segments, 'delete', 2);
+  small.world.runFor(10_000);
+  const offsetsOfFirst = (...order: number[]): number[] => {
+    const partitions = order.map((partition) => ({ partition, fetchOffset: 2, partitionMaxBytes: 100_000 }));
+    const request = { ...fetchFrom(2), topics: [{ topic: 'orders', partitions }] };
+    return summaryOf(small.ask({ ...fetch, version: 11 }, request)).offsets;
+  };
+  for (const offsets of [[66], [130]]) {
+    assert.deepEqual(offsetsOfFirst(0, 1), offsets);
+    assert.deepEqual(offsetsOfFirst(1, 0), offsets);
+  }
+  assert.deepEqual(offsetsOfFirst(0, 1), [143, 144]);
 });
 
 test('a consumer like kafka-go gets an emptied batch only at the end of a response', () => {
