@@ -2,9 +2,14 @@ import type { X509Certificate } from 'node:crypto';
 import { lateCrypto } from '../late_modules.ts';
 import type { KeyEntry } from './store.ts';
 
-/** Returns the SHA-256 hash of a certificate's public key (SPKI), in base64. */
-export function pinOf({ publicKey }: X509Certificate): string {
-  return lateCrypto().hash('sha256', publicKey.export({ format: 'der', type: 'spki' }), 'base64');
+/** Returns the SHA-256 hash of a certificate's public key (SPKI), in base64. For a malformed key, the text fits no pin. */
+export function pinOf(certificate: X509Certificate): string {
+  try {
+    return lateCrypto().hash('sha256', certificate.publicKey.export({ format: 'der', type: 'spki' }), 'base64');
+  } catch {
+    // OpenSSL reads some keys that it cannot write, such as the point at infinity.
+    return 'malformed key';
+  }
 }
 
 /** Follows the names of issuers, without checking signatures. It takes each candidate once, because they can form a circle. */

@@ -6,6 +6,7 @@ import { HandshakeQueue } from '../../../src/platform/network/handshake_queue.ts
 import { TlsAcceptor } from '../../../src/platform/network/tls_acceptor.ts';
 import { createAuthority, issueCertificate } from '../../../src/platform/tls/certificates.ts';
 import type { TlsContext } from '../../../src/platform/tls/context.ts';
+import { certificateFromDer } from '../../../src/platform/tls/pem.ts';
 import { ReloadingContext, validityProblem } from '../../../src/platform/tls/reloading.ts';
 import type { Log } from '../../../src/port/log.ts';
 import { fileWith, fixture, fixtureKeys, keysOf, settings } from './fixtures.ts';
@@ -93,4 +94,18 @@ test('a certificate that expires in use is reported at once, and only once that 
     assert.equal(errors, expected);
     t.mock.timers.tick(3_600_000);
   }
+});
+
+test('a trusted authority with a malformed key does not end the thread', async () => {
+  const authority = await createAuthority({ subject: 'CN=Authority', validDays: 99 });
+  const keys = keysOf(await issueCertificate(authority, { subject: 'CN=node', validDays: 90 }));
+  const hex = new X509Certificate(authority.certificate).raw.toString('hex');
+  // The key becomes the point at infinity, which shortens the two sequences around it.
+  const der = Buffer.from(
+    hex.replace(/3059(3013.{38})034200.{130}/, (_, algorithm: string) => `3019${algorithm}03020000`),
+    'hex',
+  );
+  for (const at of [2, 6]) der.writeUInt16BE(der.readUInt16BE(at) - 64, at);
+  const trust = { pemCertificates: String(certificateFromDer(der)) + authority.certificate };
+  assert.equal(typeof new ReloadingContext(settings({ keys, trust }), null).current(), 'object');
 });
