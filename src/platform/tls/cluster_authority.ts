@@ -44,8 +44,9 @@ function keyOf(secret: string): KeyObject {
   return createPrivateKey({ format: 'jwk', key: { kty: 'EC', crv: 'P-256', d: d.toString('base64url'), x, y } });
 }
 
-async function certify(authority: Credentials, content: NodeCertificate): Promise<string> {
+async function certify(authority: Credentials, content: NodeCertificate): Promise<string | null> {
   const { directoryId, hosts, publicKey, validMs } = content;
+  if (!PUBLIC_KEY_OF_P256.test(publicKey)) return null;
   const request = { subject: `O=Millrace, CN=${directoryId}`, hosts, validDays: validMs / DAY_MS };
   return certifyKey(authority, request, lateCrypto().createPublicKey(publicKey));
 }
@@ -68,6 +69,12 @@ function signerOf(
   }
 }
 
+/**
+ * The only PEM from the network that `createPublicKey` may get. With headers, it would wait for a pass phrase on the terminal.
+ * It also takes private keys, and a malformed one can crash Node 24.
+ */
+const PUBLIC_KEY_OF_P256 =
+  /^-----BEGIN PUBLIC KEY-----\nMFkwEwYHKoZIzj0CAQYIKoZIzj0DAQcDQgAE[A-Za-z\d+/\n]{87}==\n-----END PUBLIC KEY-----\n$/;
 const ORDER_OF_P256 = 0xffffffff_00000000_ffffffff_ffffffff_bce6faad_a7179e84_f3b9cac2_fc632551n;
 /** The authority ends when the secret is changed, and not by itself: that would lock out all clients at once. */
 const AUTHORITY_DAYS = 100 * 365;

@@ -77,6 +77,8 @@ test('a token gets no certificate if it is relayed, old or used, or for what a n
     [askWithToken({ directoryId: directory(1), tokenId: 'revoked' }), /Start it once with millrace.cluster.secret/],
     [askWithToken({ hosts: ['*.example'] }), /without wildcards/],
     [askWithToken({ publicKey: 'none' }), /must be one of P-256/],
+    [askWithToken({ publicKey: keys.privateKey }), /must be one of P-256/],
+    [askWithToken({ publicKey: `Proc-Type: 4,ENCRYPTED\n${keys.publicKey}` }), /must be one of P-256/],
   ] as const) {
     const { errorMessage, certificate } = await asked;
     match(errorMessage!, why);
