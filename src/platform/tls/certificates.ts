@@ -39,13 +39,19 @@ export async function issueCertificate(authority: Credentials, request: Certific
 /** Issues a certificate for a key of P-256. It serves on both sides of a connection, as a node needs it. */
 export function certifyKey(authority: Credentials, request: CertificateRequest, publicKey: KeyObject): Promise<string> {
   const x509 = library();
-  const names = (request.hosts ?? []).map((value) => ({ type: isIP(value) === 0 ? 'dns' : 'ip', value }) as const);
+  const names = (request.hosts ?? []).map(alternativeNameOf);
   return create(request, publicKey, authority, [
     new x509.BasicConstraintsExtension(false, undefined, true),
     new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
     new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth, x509.ExtendedKeyUsage.clientAuth]),
     ...(names.length === 0 ? [] : [new x509.SubjectAlternativeNameExtension(names)]),
   ]);
+}
+
+function alternativeNameOf(host: string): X509.JsonGeneralName {
+  if (isIP(host) !== 6) return { type: isIP(host) === 0 ? 'dns' : 'ip', value: host };
+  // The library would take ::ffff:10.0.0.1 for ::ffff:10. A URL writes all groups in hexadecimal, but allows no zone.
+  return { type: 'ip', value: new URL(`http://[${host.replace(/%.*/, '')}]`).hostname.slice(1, -1) };
 }
 
 /** If the signer has no certificate, the new one signs itself. */

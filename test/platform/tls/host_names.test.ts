@@ -35,3 +35,10 @@ test('a listener warns only of a host for which a client would refuse its certif
   }
   assert.deepEqual(warned, ['a.other']);
 });
+
+test('an issued certificate names an IPv6 address in whichever spelling', async () => {
+  const authority = await createAuthority({ subject: 'CN=Authority', validDays: 9 });
+  const hosts = ['::ffff:127.0.0.1', '64:ff9b::192.0.2.1', '2001:DB8::', 'fe80::1%eth0'];
+  const { certificate } = await issueCertificate(authority, { subject: 'CN=a', hosts, validDays: 9 });
+  for (const host of hosts) assert.ok(new X509Certificate(certificate).checkIP(host.split('%')[0]!), host);
+});
