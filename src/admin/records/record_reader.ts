@@ -185,7 +185,7 @@ export class RecordReader implements Disposable {
 
   #take(range: ReadRange, fetched: FetchedPartition): void {
     this.#failedMs.delete(range);
-    if (fetched.divergingEpoch.endOffset >= 0) return this.#goBack(range, fetched.divergingEpoch.endOffset);
+    if (fetched.divergingEpoch.endOffset >= 0) return this.#goBack(range, fetched.divergingEpoch);
     if (!fetched.records?.length || !this.#ranges.delete(range)) return;
     this.#ranges.add(range);
     this.#begun.add(range);
@@ -193,8 +193,8 @@ export class RecordReader implements Disposable {
   }
 
   /** After an unclean election or a power failure, other records can get the offsets of those that were read. */
-  #goBack(range: ReadRange, sharedEnd: number): void {
-    const offset = Math.min(range.offset, sharedEnd);
+  #goBack(range: ReadRange, shared: FetchedPartition['divergingEpoch']): void {
+    const offset = Math.min(range.offset, shared.endOffset);
     const loss = `partition ${partitionName(range)} has lost records that were already read`;
     // The log may never reach the end of the range again, unless the loss is older than the range.
     if (range.endOffset < Infinity && this.#begun.has(range)) {
@@ -202,7 +202,8 @@ export class RecordReader implements Disposable {
     }
     this.#options.warn?.(`${loss}; going on at offset ${offset}`);
     range.offset = offset;
-    range.lastEpoch = -1;
+    // The log can be cut again before the next record arrives.
+    range.lastEpoch = shared.epoch;
   }
 
   async #skipDeleted(ranges: readonly ReadRange[]): Promise<void> {

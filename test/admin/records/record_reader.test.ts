@@ -2,6 +2,7 @@ import { deepEqual, equal, match } from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ClusterClient } from '../../../src/admin/cluster_client.ts';
 import { RecordReader } from '../../../src/admin/records/record_reader.ts';
+import type { FetchRequest } from '../../../src/protocol/schema/01_fetch.ts';
 
 test('follows a partition that was added before its first look at the metadata', async () => {
   const end = new AbortController();
@@ -50,4 +51,26 @@ test('warns once if a quota leaves one response after another empty', async () =
   await Array.fromAsync(reader);
   equal(warnings.length, 1);
   match(warnings[0]!, /raise consumer_byte_rate/);
+});
+
+test('notices a second cut of the log before any new record', async () => {
+  const end = new AbortController();
+  const cuts = [10, 5];
+  const fork = {
+    options: { clock: { monotonicMs: () => 0 } },
+    retrying: (work: () => unknown) => work(),
+    metadata: () => ({ topics: [{ name: 't', errorCode: 0, partitions: [{ partitionIndex: 0, leaderId: 1 }] }] }),
+    ask(_leaderId: number, _api: unknown, bodyIn: (version: number) => FetchRequest) {
+      const epoch = bodyIn(12).topics[0]!.partitions[0]!.lastFetchedEpoch;
+      const endOffset = epoch < 0 ? -1 : (cuts.shift() ?? -1);
+      if (endOffset < 0) end.abort();
+      const partitions = [{ partitionIndex: 0, errorCode: 0, divergingEpoch: { epoch, endOffset } }];
+      return { errorCode: 0, responses: [{ topic: 't', partitions }] };
+    },
+    [Symbol.dispose]() {},
+  };
+  const range = { topic: 't', partition: 0, offset: 15, lastEpoch: 0, endOffset: Infinity };
+  using reader = new RecordReader({ fork: () => fork } as unknown as ClusterClient, [range], { signal: end.signal });
+  await Array.fromAsync(reader);
+  equal(range.offset, 5);
 });
