@@ -76,6 +76,14 @@ export async function planReset(cluster: ClusterClient, { id, to, topics }: Rese
       `this can skip unread records of ${partitionsText(passed)}, where the log seems cut since the commit; a shift by 0 skips none`,
     );
   }
+  const beyond = offsets.filter(
+    (one) => one.offset > one.startOffset && (sourceOffsets!.get(partitionName(one)) ?? 0) > one.endOffset,
+  );
+  if (beyond.length > 0) {
+    warnings.push(
+      `this can skip unread records of ${partitionsText(beyond)}, where the commit is beyond the end; a reset to the start skips none`,
+    );
+  }
   return { id, members: group?.members.length ?? 0, offsets, warnings };
 }
 

@@ -6,7 +6,7 @@ import {
 import { accepted, AdminError } from './admin_error.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { listOffsets } from './offsets.ts';
-import { byTopic, partitionName, partitionsOf } from './partitions.ts';
+import { byTopic, partitionName } from './partitions.ts';
 import type { TopicPartition } from './shapes/topics.ts';
 
 interface Position extends TopicPartition {
@@ -74,20 +74,24 @@ export async function findCuts<One extends Commit>(
   return cuts;
 }
 
-/** Returns where each epoch ends in its leader's log, by `partitionName`. Leaves out the epochs that are not known. */
+/** Returns where each epoch ends in its leader's log, by `partitionName`. Leaves out unknown and current epochs. */
 async function epochEnds(cluster: ClusterClient, epochs: readonly Commit[]): Promise<Map<string, number>> {
   const ends = new Map<string, number>();
   const known = epochs.filter(({ leaderEpoch }) => leaderEpoch >= 0);
   if (known.length === 0) return ends;
   const metadata = await cluster.metadata([...new Set(known.map(({ topic }) => topic))]);
-  const leaders = new Map(metadata.topics.flatMap(partitionsOf).map((one) => [partitionName(one), one.leader]));
-  for (const [leader, led] of Map.groupBy(known, (one) => leaders.get(partitionName(one)) ?? null)) {
-    if (leader === null) throw new AdminError('unavailable', `${partitionName(led[0]!)} has no leader`);
+  const states = new Map(
+    metadata.topics.flatMap(({ name, partitions }) => partitions.map((one) => [`${name}-${one.partitionIndex}`, one])),
+  );
+  for (const [leader, led] of Map.groupBy(known, (one) => states.get(partitionName(one))?.leaderId ?? -1)) {
+    if (leader < 0) throw new AdminError('unavailable', `${partitionName(led[0]!)} has no leader`);
     const topics = byTopic(led, ({ partition, leaderEpoch }) => ({ partition, leaderEpoch }));
     for (const { topic, partitions } of (await cluster.ask(leader, EPOCH_ENDS, { replicaId: -1, topics })).topics) {
       for (const answer of partitions) {
         const name = partitionName({ topic, partition: answer.partition });
-        if (accepted(answer, name).endOffset >= 0) ends.set(name, answer.endOffset);
+        const { leaderEpoch, endOffset } = accepted(answer, name);
+        // A cut begins a new epoch. A commit beyond the current one is from another log, as of a topic that was created again.
+        if (endOffset >= 0 && leaderEpoch < states.get(name)!.leaderEpoch) ends.set(name, endOffset);
       }
     }
   }

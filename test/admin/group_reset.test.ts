@@ -1,4 +1,4 @@
-import { deepEqual } from 'node:assert/strict';
+import { deepEqual, match } from 'node:assert/strict';
 import { test } from 'node:test';
 import { ClusterClient } from '../../src/admin/cluster_client.ts';
 import { planReset } from '../../src/admin/group_reset.ts';
@@ -6,7 +6,9 @@ import type { ResetRequest } from '../../src/admin/shapes/groups.ts';
 import { ErrorCode } from '../../src/protocol/errors.ts';
 import type { Message } from '../../src/protocol/schema_language.ts';
 
-/** Returns a cluster with a log from 0 to 400, in which the committed epoch ends at 100. */
+const CURRENT_EPOCH = 4;
+
+/** Returns a cluster with a log from 0 to 400, in which the epochs before the current one end at 100. */
 function clusterOf(committed: bigint, leaderEpoch: number): ClusterClient {
   const response = (fields: object) => ({
     topics: [
@@ -25,14 +27,14 @@ function clusterOf(committed: bigint, leaderEpoch: number): ClusterClient {
     MetadataRequest: () => response({ leaderId: 1, replicaNodes: [1], isrNodes: [1] }),
     DescribeAclsRequest: () => ({ errorCode: 0, resources: [] }),
     ListOffsetsRequest: () => response({ offset: bounds.shift(), timestamp: -1 }),
-    OffsetForLeaderEpochRequest: () => response({ endOffset: 100 }),
+    OffsetForLeaderEpochRequest: () => response({ leaderEpoch, endOffset: leaderEpoch < CURRENT_EPOCH ? 100 : 400 }),
   };
   const parts = {
     options: {},
     learn() {},
     retrying: (work: () => unknown) => work(),
     versionsOf: () => ({ lists: () => false }),
-    metadata: () => response({ leaderId: 1, replicaNodes: [1], isrNodes: [1] }),
+    metadata: () => response({ leaderId: 1, leaderEpoch: CURRENT_EPOCH, replicaNodes: [1], isrNodes: [1] }),
     askAny: () => ({ errorCode: 0, resources: [], coordinators: [{ errorCode: 0, nodeId: 1 }] }),
     ask: (_: number, { request }: { request: Message }) =>
       Promise.resolve(responses[request.name]?.() ?? { groups: [] }),
@@ -59,6 +61,13 @@ test('a step back warns if it skips the records that have replaced those which t
   const warningsAt = async (offset: number) =>
     (await planReset(clusterOf(150n, 3), { id: 'g', to: { kind: 'offset', offset } })).warnings.length;
   deepEqual([await warningsAt(140), await warningsAt(100)], [1, 0]);
+});
+
+test('a shift warns of a commit beyond the end that no cut explains', async () => {
+  const warningsIn = async (epoch: number) =>
+    (await planReset(clusterOf(500n, epoch), { id: 'g', to: { kind: 'shift', by: 0 } })).warnings;
+  for (const epoch of [-1, CURRENT_EPOCH]) match((await warningsIn(epoch)).join(), /commit is beyond the end/);
+  deepEqual(await warningsIn(3), []);
 });
 
 test('a plan warns if only the coordinator hides topics from the user', async () => {

@@ -190,7 +190,8 @@ function addOwners({ group, rows }: Unmeasured, sizes: ReadonlyMap<string | null
 
 /**
  * Returns where stopped groups must go on if a log was cut after their commit, or null if that is not known. Members have
- * chosen their place already, and those of sarama keep committing an outdated epoch.
+ * chosen their place already, and those of sarama keep committing an outdated epoch. A commit beyond the end is left out, because
+ * it can also be from an earlier topic of the same name.
  */
 async function cutsOf(
   cluster: ClusterClient,
@@ -205,10 +206,8 @@ async function cutsOf(
   );
   const older = groups
     .flatMap(({ group, offsets }) => (group.state === 'Empty' ? offsets : []))
-    .filter(
-      (one) =>
-        ends.has(partitionName(one)) && one.leaderEpoch >= 0 && one.leaderEpoch < epochs.get(partitionName(one))!,
-    );
+    .filter((one) => one.committed <= (ends.get(partitionName(one))?.highWatermark ?? -1))
+    .filter((one) => one.leaderEpoch >= 0 && one.leaderEpoch < epochs.get(partitionName(one))!);
   const cuts = await orFailure(findCuts(cluster, older));
   return cuts instanceof AdminError ? new Map(older.map((one) => [one, null])) : cuts;
 }

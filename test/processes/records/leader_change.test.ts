@@ -54,6 +54,8 @@ test(
     const firstBatchBytes = 12 + readFileSync(segment).readInt32BE(8);
     truncateSync(segment, firstBatchBytes);
     await using _restarted = await BrokerProcess.start({ shards: 1, port, dataDirectory, overrides });
+    await new Run(`127.0.0.1:${port}`, 'consume cut -e').text();
+    await new CommandRunner(`127.0.0.1:${port}`).expect('group lag nightly --fail-above 0', /is not known/, 1);
     await produce('new');
     equal(await readInGroup('hourly'), 'new\n');
     match(await new CommandRunner(`127.0.0.1:${port}`).expect('group lag nightly -o json'), /"lagRecords":1,/);
