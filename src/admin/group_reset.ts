@@ -73,7 +73,7 @@ export async function planReset(cluster: ClusterClient, { id, to, topics }: Rese
   );
   if (passed.length > 0) {
     warnings.push(
-      `this can skip unread records of ${partitionsText(passed)}, where the log seems cut since the commit; a shift by 0 skips none`,
+      `this can skip unread records of ${partitionsText(passed)}, where the log seems cut since the commit; a shift by 0 goes to the cut`,
     );
   }
   const beyond = offsets.filter(
