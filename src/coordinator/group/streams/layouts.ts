@@ -98,8 +98,11 @@ function blockedByInternalTopics(
     if (found === undefined) {
       missing.set(name, { name, partitionCount, replicationFactor: replicationFactor || -1, configs });
     } else if (found !== partitionCount) {
+      const mismatch = `${shortened(name)} has ${found} partitions, but needs ${partitionCount}`;
       return badlyPartitioned(
-        `The internal topic ${shortened(name)} has ${found} partitions, but needs ${partitionCount}. Reset the application, or give it a new application.id.`,
+        topology.readers.get(name)?.sourceTopics.includes(name) === true
+          ? `The source topic ${mismatch} to serve as a changelog. Use a new application.id without topology.optimization.`
+          : `The internal topic ${mismatch}. Reset the application, or give it a new application.id.`,
       );
     }
   }

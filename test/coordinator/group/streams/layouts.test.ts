@@ -83,6 +83,15 @@ describe('the partitions of internal topics', () => {
     );
   });
 
+  test('are not changed by a reset if the changelog is a source topic', () => {
+    const advice = (...sourceTopics: string[]) => {
+      const topology = new Topology(topologyOf({ sourceTopics, stateChangelogTopics: [internal('two')] }));
+      return layoutOf(topology, (name) => existing[name]).problem!.statusDetail;
+    };
+    assert.match(advice('five'), /^The internal topic two .* Reset/);
+    assert.match(advice('five', 'two'), /^The source topic two has 2 partitions, but needs 5 .*topology.optimization/);
+  });
+
   test('must be those of a topic that exists', () => {
     assert.equal(
       created({ sourceTopics: ['five'], stateChangelogTopics: [internal('two')] }),
