@@ -175,7 +175,8 @@ interface View {
 
 /** Adapts a partition to old versions: they do not know every error, and take all listed replicas to be alive. */
 function inVersion(partition: DescribedPartition, { version, brokers }: View): PartitionResponse {
-  const { errorCode, partitionIndex, leaderId, leaderEpoch, replicaNodes, isrNodes, offlineReplicas } = partition;
+  const { errorCode, partitionIndex, leaderId, replicaNodes, isrNodes, offlineReplicas } = partition;
+  const leaderEpoch = version < FIRST_EPOCH_SHOWN_FROM ? partition.leaderEpoch : Math.max(partition.leaderEpoch, 0);
   const described = { partitionIndex, leaderId, leaderEpoch, replicaNodes, isrNodes, offlineReplicas };
   if (version === 0) {
     const alive = replicaNodes.filter((id) => brokers.isAlive(id));
@@ -191,6 +192,11 @@ function inVersion(partition: DescribedPartition, { version, brokers }: View): P
 
 /** KIP-302: earlier versions do not know the error. */
 const LISTENER_NOT_FOUND_FROM = 6;
+/**
+ * If the epoch of a recreated topic rises from -1 to 0, librdkafka takes its shorter log for a truncated one, and skips to the end.
+ * librdkafka 2.6 needs that rise to accept the leader, but sends an earlier version.
+ */
+const FIRST_EPOCH_SHOWN_FROM = 13;
 
 function whyUnknown(name: string): ErrorCode {
   return topicNameProblem(name) === null ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.INVALID_TOPIC_EXCEPTION;

@@ -46,7 +46,13 @@ const broker = (brokerId: number, names: readonly string[], fenced = false): Met
     logDirs: [DIRECTORY],
   });
 
-const led = (partitionId: number, leader: number, replicas: readonly number[], lost: readonly number[] = []) =>
+const led = (
+  partitionId: number,
+  leader: number,
+  replicas: readonly number[],
+  lost: readonly number[] = [],
+  leaderEpoch = 6,
+) =>
   metadataRecord(partitionRecord, 1, {
     partitionId,
     topicId: topicId(1),
@@ -55,7 +61,7 @@ const led = (partitionId: number, leader: number, replicas: readonly number[], l
     removingReplicas: [],
     addingReplicas: [],
     leader,
-    leaderEpoch: 6,
+    leaderEpoch,
     partitionEpoch: 9,
     directories: replicas.map((id) => (lost.includes(id) ? LOST_DIRECTORY : DIRECTORY)),
   });
@@ -196,6 +202,15 @@ suite('partitions in Metadata', () => {
     assert.deepEqual(told(3), [ErrorCode.LISTENER_NOT_FOUND, -1, 6]);
     assert.equal(told(3, { version: 6 })[0], ErrorCode.LISTENER_NOT_FOUND);
     assert.equal(told(3, { version: 5 })[0], ErrorCode.LEADER_NOT_AVAILABLE);
+  });
+
+  test('a new partition that is not ready has epoch 0 from version 13 on, and still no leader', () => {
+    const told = (version: number) => {
+      const { partitions } = answer([...both, orders, led(0, 1, [1], [], 0)], { version, state: replicaState.opening });
+      return [partitions[0]!.leaderId, partitions[0]!.leaderEpoch];
+    };
+    assert.deepEqual(told(12), [-1, -1]);
+    assert.deepEqual(told(13), [-1, 0]);
   });
 
   test('version 0 lists only replicas that are alive', () => {
