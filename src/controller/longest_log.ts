@@ -62,7 +62,8 @@ export function chooseLeader(
     .map((id, at): Replica => ({ id, log: logs[at]!, wasInSync: inSync.includes(id) }))
     .sort((one, other) => Number(other.wasInSync) - Number(one.wasInSync));
   const described = replicas.filter((replica): replica is Described => typeof replica.log !== 'string');
-  const possible = described.filter((replica) => !described.some((other) => isRefutedBy(replica, other)));
+  const current = described.filter((replica) => !described.some((other) => isRefutedBy(replica, other)));
+  const possible = current.filter((replica) => !current.some((other) => replacesCommitted(replica, other)));
   const latest = possible.filter(({ log }) => !possible.some((other) => hasLaterRecords(other.log, log)));
   const longest = latest.reduce<Described | null>((best, next) => (isLonger(next, best) ? next : best), null);
   const missing = state.replicas.filter((_, at) => typeof logs[at] === 'string');
@@ -144,6 +145,17 @@ function isRefutedBy({ log, wasInSync }: Described, other: Described): boolean {
   // If that epoch has committed records, the replica may be a backup whose end was never committed.
   const trustedEnd = log.highWatermark > log.lastEpochStartOffset ? other.log.highWatermark : other.log.endOffset;
   return log.lastEpoch > other.log.lastEpoch && log.lastEpochStartOffset < trustedEnd;
+}
+
+/**
+ * Whether the last epoch of a log has no known commit, and begins where another replica has committed records of an earlier one.
+ * A replica that was not in sync proves nothing against one that was, because it may have missed an unclean election.
+ */
+function replacesCommitted({ log, wasInSync }: Described, other: Described): boolean {
+  const { lastEpoch, lastEpochStartOffset, endOffset, highWatermark, isReplaced } = other.log;
+  if ((wasInSync && !other.wasInSync) || isReplaced || lastEpoch < 0 || lastEpochStartOffset >= endOffset) return false;
+  if (log.highWatermark > log.lastEpochStartOffset) return false;
+  return log.lastEpoch > lastEpoch && log.lastEpochStartOffset < highWatermark;
 }
 
 function hasOwnRecords(log: ReplicaLog): boolean {

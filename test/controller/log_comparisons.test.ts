@@ -161,6 +161,15 @@ for (const elr of [0, 1]) {
       }
     });
 
+    test('a later epoch does not count against committed records that the last leader has lost', () => {
+      const cluster = new Outage(elr);
+      cluster.killInTurn(1, 2, 3);
+      cluster.restart(1, { lastEpoch: 1, lastEpochStartOffset: 90, endOffset: 120, highWatermark: 90 });
+      cluster.restart(2, { endOffset: 100, highWatermark: 100 });
+      cluster.restart(3, { endOffset: 90, highWatermark: 90 });
+      equal(cluster.leader, 2);
+    });
+
     test('a later epoch does not count if it has replaced records that a replica in sync may have committed', () => {
       for (const [later, inSync, leader] of [
         [{ highWatermark: 90 }, { highWatermark: 90, endOffset: 90 }, 1],
