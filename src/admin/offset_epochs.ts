@@ -6,7 +6,7 @@ import {
 import { accepted, AdminError } from './admin_error.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { listOffsets } from './offsets.ts';
-import { byTopic, partitionName } from './partitions.ts';
+import { byTopic, partitionName, partitionStates } from './partitions.ts';
 import type { TopicPartition } from './shapes/topics.ts';
 
 interface Position extends TopicPartition {
@@ -80,9 +80,7 @@ async function epochEnds(cluster: ClusterClient, epochs: readonly Commit[]): Pro
   const known = epochs.filter(({ leaderEpoch }) => leaderEpoch >= 0);
   if (known.length === 0) return ends;
   const metadata = await cluster.metadata([...new Set(known.map(({ topic }) => topic))]);
-  const states = new Map(
-    metadata.topics.flatMap(({ name, partitions }) => partitions.map((one) => [`${name}-${one.partitionIndex}`, one])),
-  );
+  const states = partitionStates(metadata.topics);
   for (const [leader, led] of Map.groupBy(known, (one) => states.get(partitionName(one))?.leaderId ?? -1)) {
     if (leader < 0) throw new AdminError('unavailable', `${partitionName(led[0]!)} has no leader`);
     const topics = byTopic(led, ({ partition, leaderEpoch }) => ({ partition, leaderEpoch }));

@@ -161,3 +161,14 @@ export function known(value: number): number | null {
 export function comparePartitions(one: TopicPartition, other: TopicPartition): number {
   return one.topic === other.topic ? one.partition - other.partition : one.topic < other.topic ? -1 : 1;
 }
+
+/** Returns what Metadata says of each partition, by `partitionName`. */
+export function partitionStates<State extends { readonly partitionIndex: number }>(
+  topics: readonly { readonly name: string | null; readonly partitions: readonly State[] }[],
+): Map<string, State> {
+  return new Map(
+    topics.flatMap(({ name, partitions }) =>
+      partitions.map((one) => [partitionName({ topic: name!, partition: one.partitionIndex }), one]),
+    ),
+  );
+}

@@ -136,7 +136,7 @@ function withUnknownLogs(
  *
  * - The replica has reached a later epoch, even if one of the two has no records left.
  * - The last epoch of the log begins where the replica has records of an earlier one. Its leader then wrote alone, and the
- *   next leader may have committed the older records. Nothing need show that: leaders write nothing when they are elected, and a
+ *   next leader may have committed the older records. That can leave no trace: leaders write nothing when they are elected, and a
  *   crash sets the high watermark back. Had the replica followed that epoch, it would have truncated its log durably.
  */
 function isRefutedBy({ log, wasInSync }: Described, other: Described): boolean {

@@ -273,8 +273,8 @@ export class LeaderPartition implements IsrProposer {
   #checkProducer(view: DataView, start: number, origin: AppendOrigin): ErrorCode {
     const { producers } = this.log;
     const { isTransactional } = this.#tools.validation.facts;
-    const isNewLeader = this.leaderEpoch > 0 && this.#tools.replication.nowMs() < this.#takeoverEndMs;
-    const mayOvertake = isNewLeader && !isTransactional && origin !== FROM_CLIENT;
+    const mayUseFormerLeader = this.leaderEpoch > 0 && !isTransactional && origin !== FROM_CLIENT;
+    const mayOvertake = mayUseFormerLeader && this.#tools.replication.nowMs() < this.#takeoverEndMs;
     // After OUT_OF_ORDER_SEQUENCE_NUMBER, librdkafka would take a new epoch, and could store other batches twice.
     if (mayOvertake && producers.holdBack(view, start)) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
     if (origin === FROM_EARLY_CLIENT && producers.beginsInTheMiddle(view, start, 0)) {

@@ -10,7 +10,7 @@ import { batchesOf, wholePage } from '../lists.ts';
 import { withNewestLeaders } from '../newest_leaders.ts';
 import { findCuts } from '../offset_epochs.ts';
 import { listOffsets } from '../offsets.ts';
-import { byTopic, comparePartitions, isTopicName, partitionName } from '../partitions.ts';
+import { byTopic, comparePartitions, isTopicName, partitionName, partitionStates } from '../partitions.ts';
 import { clientCodecs } from '../records/record_bytes.ts';
 import type { MissingNode, Page } from '../shapes/common.ts';
 import type { GroupDetail, ListedGroup, PartitionLag } from '../shapes/groups.ts';
@@ -199,15 +199,11 @@ async function cutsOf(
   { topics }: Topics,
   ends: ReadonlyMap<string, LogEnds>,
 ): Promise<Cuts> {
-  const epochs = new Map<string, number>(
-    topics.flatMap(({ name, partitions }) =>
-      partitions.map((one) => [`${name}-${one.partitionIndex}`, one.leaderEpoch]),
-    ),
-  );
+  const states = partitionStates(topics);
   const older = groups
     .flatMap(({ group, offsets }) => (group.state === 'Empty' ? offsets : []))
     .filter((one) => one.committed <= (ends.get(partitionName(one))?.highWatermark ?? -1))
-    .filter((one) => one.leaderEpoch >= 0 && one.leaderEpoch < epochs.get(partitionName(one))!);
+    .filter((one) => one.leaderEpoch >= 0 && one.leaderEpoch < (states.get(partitionName(one))?.leaderEpoch ?? -1));
   const cuts = await orFailure(findCuts(cluster, older));
   return cuts instanceof AdminError ? new Map(older.map((one) => [one, null])) : cuts;
 }

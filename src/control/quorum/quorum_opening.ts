@@ -44,7 +44,7 @@ export function openMetadataLog(ports: ControlPorts, config: NodeConfig, directo
   return findIgnoredVoters(config, files) ?? findLostVote(config, directories, files) ?? files;
 }
 
-/** Adds to the reason why a quorum's log cannot be opened what to do about a full disk or, with other controllers, damage. */
+/** Adds advice to the reason why a quorum's log cannot be opened. Only other controllers can replace damaged files. */
 export function withRemedy(problem: string, { quorum }: NodeConfig): string {
   const reason = problem.replace(/\.$/, '');
   if (/\b(?:ENOSPC|EDQUOT)\b/.test(reason)) return `${reason}. Free some disk space, and start the node again.`;

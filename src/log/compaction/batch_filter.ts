@@ -96,7 +96,8 @@ export class BatchFilter {
     this.#transactions = transactions;
     for (const last of lastProducerBatches) this.#lastProducerBatches.set(last.producerId, last);
     this.#findLastExpired = findLastExpired;
-    // While 0 is the only epoch, the last batch shows it. Later, a copy without it would accept any epoch in its place.
+    // A copy of the log must learn of epoch 0, or it cannot tell that a replica has another epoch there. While 0 is the only
+    // epoch, the last batch shows it, so no first header is needed.
     this.#leaderEpoch = latestLeaderEpoch > 0 ? -1 : 0;
     this.#records = new UnpackedRecords(codecs, unpacking);
     const encodeText = (text: string): Uint8Array => kernels.encodeText(text);

@@ -72,7 +72,7 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
   hasSentChange = false;
   /** True during `readAhead`. */
   isReadingAhead = false;
-  /** True while reading goes on behind the long queue that `readAhead` has left. A pause would be the next delay to check. */
+  /** True while a long queue from `readAhead` drains. Reading goes on, because a pause would cause another `readAhead`. */
   isCatchingUp = false;
   /** What has arrived in the current round of `readAhead`. */
   readAheadBytes = 0;
