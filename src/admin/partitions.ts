@@ -104,7 +104,7 @@ export async function checkAgreesOnIds(
   throw new AdminError('unavailable', why, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
 }
 
-const hasId = ({ topicId = ZERO_UUID }: { readonly topicId?: string }): boolean => topicId !== ZERO_UUID;
+export const hasId = ({ topicId = ZERO_UUID }: { readonly topicId?: string }): boolean => topicId !== ZERO_UUID;
 
 /** Returns a name that a topic can have, or throws. */
 export function checkedName(name: string): string {

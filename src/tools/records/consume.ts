@@ -1,12 +1,12 @@
 import { once } from 'node:events';
 import { AdminError, orFailure } from '../../admin/admin_error.ts';
+import { agreedTopics } from '../../admin/agreed_topics.ts';
 import type { ClusterClient } from '../../admin/cluster_client.ts';
 import { topicConfigs } from '../../admin/configs.ts';
 import { findCuts } from '../../admin/offset_epochs.ts';
 import {
   checkSameTopics,
   chosenOf,
-  existingTopics,
   partitionName,
   partitionsText,
   type TopicMetadata,
@@ -64,6 +64,7 @@ export async function consume(
 ): Promise<number> {
   const stream = streams.output();
   const format = formatterOf(options, stream.isTTY === true);
+  const topics = await agreedTopics(cluster, options.topics, options.timeout);
   const interruption = session.interruption();
   const printer = new RecordPrinter(stream, format, options.count ?? Infinity, interruption, periodOf(options));
   const tell = (sentence: string): void => session.output.complain(`${visibleText(sentence)}\n`);
@@ -73,7 +74,7 @@ export async function consume(
     interruption,
     tell,
     ...boundsOf(options),
-    topics: await existingTopics(cluster, options.topics),
+    topics,
     signal: printer.ended,
     readsUncommitted: options.uncommitted === true,
     patienceMs: options.timeout,

@@ -9,7 +9,7 @@ import type { Streams } from '../../../src/tools/records/streams.ts';
 test('does not read a topic by the partitions of the former one', async () => {
   let idAtServer = 'former';
   const partitions = [{ partitionIndex: 0, errorCode: 0, leaderId: 1, replicaNodes: [], isrNodes: [], offset: 0 }];
-  const viewOf = (topicId: string) => ({ topics: [{ name: 't', errorCode: 0, topicId, partitions }] });
+  const viewOf = (topicId: string) => ({ brokers: [], topics: [{ name: 't', errorCode: 0, topicId, partitions }] });
   const cluster = Object.assign(Object.create(ClusterClient.prototype) as ClusterClient, {
     options: { requestTimeoutMs: 100, clock: { monotonicMs: () => 0 } },
     pause: () => (idAtServer = 'new'),
