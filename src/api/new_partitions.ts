@@ -1,3 +1,4 @@
+import { STALL_PATIENCE_MS } from '../base/stalls.ts';
 import type { TopicImage } from '../metadata/topic_image.ts';
 import { PartitionState, type PartitionValues } from '../shared-memory/partition_columns.ts';
 import { replicaState } from '../shared-memory/partition_table.ts';
@@ -32,7 +33,6 @@ export class NewPartitions {
   readonly #waitMsMax: number;
   readonly #waits = new WeakMap<TopicImage, { readonly partitionCount: number; readonly sinceMs: number }>();
   readonly #state = new PartitionState();
-  #quietUntilMs = -Infinity;
 
   /** The limit holds for each request, and for each topic. So a hanging disk holds up the other topics of a connection only once. */
   constructor(waitMsMax: number) {
@@ -49,16 +49,14 @@ export class NewPartitions {
       wait = { partitionCount, sinceMs: host.nowMs };
       this.#waits.set(topic, wait);
     }
-    if (host.nowMs - wait.sinceMs >= SLOW_MS && host.nowMs >= this.#quietUntilMs) {
-      this.#quietUntilMs = host.nowMs + QUIET_MS;
-      host.log.warn(SLOW_LOG, { topic: topic.name, partition });
+    if (host.nowMs - wait.sinceMs >= STALL_PATIENCE_MS) {
+      host.stalls.reportRefusal('new logs', SLOW_LOG, { topic: topic.name, partition }, QUIET_MS);
     }
     return host.nowMs - Math.min(wait.sinceMs, request.arrivalMs) < this.#waitMsMax;
   }
 }
 
 const METADATA_WAIT_MS_MAX = 1000;
-const SLOW_MS = 5000;
-const QUIET_MS = 60_000;
+const QUIET_MS = 10_000;
 const SLOW_LOG =
   'clients wait because the log of a new partition is not open yet; check the disk, unless many partitions were just created';

@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
+import { Stalls } from '../../src/base/stalls.ts';
 import { uuidOfWords } from '../../src/base/uuid.ts';
 import { ErrorCode } from '../../src/protocol/errors.ts';
 import { listOffsetsRequest } from '../../src/protocol/schema/02_list_offsets.ts';
 import { Connection } from '../../src/shard/network/connection.ts';
 import { PartitionState } from '../../src/shared-memory/partition_columns.ts';
 import { replicaState } from '../../src/shared-memory/partition_table.ts';
+import { setQuota } from '../security/quotas/quota_fixture.ts';
 import { answerNext, frameOf, produceFrame, produceOutcomes, SmallShard, TOPIC } from '../shard/small_shard.ts';
 
 /** Returns a shard that is opening the log of partition 0. */
@@ -115,15 +117,18 @@ test('a wait ends when so much has gathered that the end of the connection could
   assert.equal(socket.isReading, true);
 });
 
-test('a long wait for a log is logged, but not for each request', (context) => {
+test('a long wait for a log is a stall, and is logged once', (context) => {
   const { shard, socket, pass } = opening(context);
-  const warn = context.mock.method(shard.requests.log, 'warn');
+  const warn = context.mock.fn();
+  const stalls = new Stalls({ warn }, shard.requests.clock);
+  context.mock.method(shard.requests.stalls, 'reportRefusal', stalls.reportRefusal.bind(stalls));
   for (const client of [socket, shard.connect()]) client.deliver(produceFrame(1, [0], 1));
   pass(0);
   pass(4999);
   assert.equal(warn.mock.callCount(), 0);
   pass(1);
-  pass(10_000);
+  for (let second = 0; second < 15; second++) pass(1000);
+  assert.equal(stalls.lasting.length, 1);
   assert.deepEqual(
     warn.mock.calls.map((call) => call.arguments[1]),
     [{ topic: TOPIC, partition: 0 }],
@@ -180,4 +185,21 @@ test('in a cluster, records with acks=0 wait for an unknown topic, and those beh
     assert.equal(socket.hasEnded, !appears);
     shard.assertIdle();
   }
+});
+
+test('a quota does not keep a connection open that discards its input, but pauses the next one', (context) => {
+  const { shard, socket, pass } = opening(context);
+  Object.defineProperty(shard.image.cluster.brokers, 'size', { value: 2 });
+  setQuota(shard.image.quotas, { user: null }, 'producer_byte_rate', 100);
+  for (const topic of ['unknown', ...Array<string>(50).fill(TOPIC)]) {
+    socket.deliver(produceFrame(1, [0], 0, { topic }));
+    pass(1, replicaState.leader);
+  }
+  pass(1000, replicaState.leader);
+  assert.equal(shard.appendsHere.length, 50);
+  while (shard.appendsHere.length > 0) answerNext(shard.appendsHere, 0, 0);
+  shard.connect().deliver(produceFrame(1, [0], 0));
+  shard.settle();
+  assert.equal(socket.hasEnded, true);
+  assert.equal(shard.appendsHere.length, 0);
 });
