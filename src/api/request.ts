@@ -34,8 +34,8 @@ export interface RequestOrigin {
   readonly isCut?: boolean;
   /** True once the client has closed its side. Its requests are still answered, but it has probably gone. */
   readonly hasEnded?: boolean;
-  /** True if nothing more can be heard from the client until its current requests are answered. */
-  readonly mayNotWait?: boolean;
+  /** False if the client has closed its side, or could do so unnoticed while its records wait for a log. */
+  readonly mayAwaitLog?: boolean;
 }
 
 /** How a client names its library (KIP-511). Empty if it has not. */

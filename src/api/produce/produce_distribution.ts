@@ -275,7 +275,9 @@ export class ProduceDistribution implements UnpackingRequest, PausedRequest {
       return shouldAwaitMetadata(request, host) ? 'await metadata' : null;
     }
     // While the socket is not read, the client may reconnect unnoticed. These records would then land behind its newer ones.
-    if (!request.silent && (request.origin.mayNotWait === true || host.nowMs >= this.#deadlineMs(request))) return null;
+    if (!request.silent && (request.origin.mayAwaitLog === false || host.nowMs >= this.#deadlineMs(request))) {
+      return null;
+    }
     const { partitionIndex } = this.#walker;
     const { newPartitions } = this.#shared;
     return newPartitions.shouldAwait(this.#topic!, partitionIndex, this.#row.state, request, host) ? 'await log' : null;

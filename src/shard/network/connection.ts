@@ -360,6 +360,16 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
     );
   }
 
+  /** True if there is memory to read on behind a request that waits for a log. */
+  get mayGather(): boolean {
+    const { usedBytes, budgetBytes } = this.#owner.arena;
+    return this.waitingBytes < GATHERED_BYTES_MAX && usedBytes < budgetBytes / 2;
+  }
+
+  get mayAwaitLog(): boolean {
+    return !this.mayNotWait || (this.mayGather && !this.closesWhenSent);
+  }
+
   isPausedFor(reason: number): boolean {
     return (this.#pauses & reason) !== 0;
   }
@@ -437,6 +447,8 @@ interface ConnectionOwner {
  * much.
  */
 const RESPONSE_BYTES_AHEAD = 128 * 1024;
+/** More than the buffers of both sockets usually hold. A client that sends this much is still there. */
+export const GATHERED_BYTES_MAX = 16 * 1024 * 1024;
 /** The arena rounds the memory of a small frame up by less than this. */
 const FRAME_OVERHEAD_BYTES = 64;
 

@@ -12,7 +12,14 @@ import { counter, type CounterBlock } from '../../shared-memory/counters.ts';
 import { PositionBudget } from './read_positions.ts';
 import { releaseRanges, type Responses } from './responses.ts';
 import type { CertificateLogins } from './certificate_logins.ts';
-import { Connection, PAUSED_FOR_ARENA, PAUSED_FOR_QUEUE, PAUSED_FOR_STOP, PAUSED_FOR_THROTTLE } from './connection.ts';
+import {
+  Connection,
+  GATHERED_BYTES_MAX,
+  PAUSED_FOR_ARENA,
+  PAUSED_FOR_QUEUE,
+  PAUSED_FOR_STOP,
+  PAUSED_FOR_THROTTLE,
+} from './connection.ts';
 import { ADMISSION_TICK_MS, FrameAdmission } from './frame_admission.ts';
 import { HeldResponses } from './held_responses.ts';
 import { Logins } from './logins.ts';
@@ -217,15 +224,11 @@ export class Connections {
   limitQueue(connection: Connection): void {
     // The producer may close meanwhile. With acks, that must end the wait. Without, the next response would cause a reset,
     // which destroys unread bytes.
-    if (connection.awaitsLog && this.#mayGather(connection)) return connection.resume(PAUSED_FOR_QUEUE);
+    if (connection.awaitsLog && connection.mayGather) return connection.resume(PAUSED_FOR_QUEUE);
     if (connection.frames.size < (connection.hasPausedRequest ? 1 : queuedFramesMax(connection))) return;
     connection.isCatchingUp = false;
     connection.pause(PAUSED_FOR_QUEUE);
     this.#host.stopWaiting(connection);
-  }
-
-  #mayGather({ waitingBytes }: Connection): boolean {
-    return waitingBytes < GATHERED_BYTES_MAX && this.arena.usedBytes < this.arena.budgetBytes / 2;
   }
 
   /**
@@ -560,8 +563,6 @@ const STRANGER_FRAMES_MAX = 2;
 const READ_AHEAD_FRAMES_MAX = 10_000;
 const READ_AHEAD_MS = 50;
 const READ_AHEAD_MS_MAX = 5000;
-/** More than the buffers of both sockets usually hold. A client that sends this much is still there. */
-const GATHERED_BYTES_MAX = 16 * 1024 * 1024;
 /** What has gathered is read in larger pieces than this. So several such rounds in a row bring new requests of a live client. */
 const LIGHT_ROUND_BYTES = 16 * 1024;
 const LIGHT_ROUNDS_MAX = 4;

@@ -126,6 +126,17 @@ export class TransactionScenario implements Disposable {
     this.recover();
   }
 
+  /** Opens a connection, for requests that follow each other without waiting. */
+  connect(id: number): SimClientConnection {
+    const target = { host: this.node(id).host.name, port: clientPort };
+    const connection = new SimClientConnection(this.world, this.#network, target, 'client', {
+      opened() {},
+      closed() {},
+    });
+    this.until(`node ${id} accepts a connection`, () => connection.isOpen);
+    return connection;
+  }
+
   /** Sends a request once. The result is undefined until it is there, and null if the request is lost. */
   send<Result extends Outcome>(exchange: Exchange<Result>, to?: SimNode): { readonly result?: Result | null } {
     const { topic, partition, call, body } = exchange;
