@@ -1,3 +1,4 @@
+import { ZERO_UUID } from '../base/uuid.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import { offsetCommitRequest, offsetCommitResponse } from '../protocol/schema/08_offset_commit.ts';
 import { offsetFetchRequest } from '../protocol/schema/09_offset_fetch.ts';
@@ -86,16 +87,22 @@ export async function setOffsets(cluster: ClusterClient, { id, offsets }: GroupO
   if (cluster.refusedResponses > refusedResponses) {
     throw new AdminError('unavailable', 'no offset was set, because this node lacks memory at the moment; try again');
   }
+  const planned = new Map(offsets.filter(({ topicId }) => topicId).map(({ topic, topicId }) => [topic, topicId]));
   const topics = byTopic(offsets, (one) => ({
     partitionIndex: one.partition,
     committedOffset: one.offset,
     committedLeaderEpoch: one.leaderEpoch ?? epochs.get(partitionName(one)) ?? -1,
     committedMetadata: '',
-  }));
-  const planned = new Map(offsets.filter(({ topicId }) => topicId).map(({ topic, topicId }) => [topic, topicId]));
+  })).map((one) => ({ ...one, topicId: planned.get(one.name) ?? ZERO_UUID }));
+  const names = new Map(topics.map(({ topicId, name }) => [topicId, name]));
+  // A topic can be replaced right after the check. Only a commit by id then misses the new one.
+  const api = names.has(ZERO_UUID) ? COMMIT_BY_NAME : OFFSET_COMMIT;
   await changeAtCoordinator(cluster, 'group', id, async (nodeId) => {
     await checkSameTopicsAt(cluster, nodeId, planned);
-    checkPartitions(id, await cluster.ask(nodeId, OFFSET_COMMIT, { groupId: id, memberId: '', topics }));
+    const response = await cluster.ask(nodeId, api, { groupId: id, memberId: '', topics });
+    checkPartitions(id, {
+      topics: response.topics.map((one) => ({ ...one, name: one.name || names.get(one.topicId)! })),
+    });
   });
   return { id, offsets };
 }
@@ -154,5 +161,6 @@ const exactOffsets = message('OffsetFetchResponse', {
 
 // Version 8 is the first for several groups, and version 9 the last with the names of topics.
 const OFFSET_FETCH = { request: offsetFetchRequest, response: exactOffsets, minVersion: 8, maxVersion: 9 };
-const OFFSET_COMMIT = { request: offsetCommitRequest, response: offsetCommitResponse, maxVersion: 9 };
+const OFFSET_COMMIT = { request: offsetCommitRequest, response: offsetCommitResponse };
+const COMMIT_BY_NAME = { ...OFFSET_COMMIT, maxVersion: 9 };
 const OFFSET_DELETE = { request: offsetDeleteRequest, response: offsetDeleteResponse };

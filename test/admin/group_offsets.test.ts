@@ -68,3 +68,21 @@ test('no planned offset is committed unless its epoch can be checked', async () 
   await rejects(commit(-1, 0), /t-0 has no leader/);
   await rejects(commit(1, 3), /for another log/);
 });
+
+test('a planned offset does not reach a topic that is created again just before the commit', async () => {
+  const cluster = {
+    retrying: (work: () => unknown) => work(),
+    learn() {},
+    askAny: () => ({ coordinators: [{ errorCode: 0 }] }),
+    metadataAt: () => ({ topics: [{ name: 't', errorCode: 0, topicId: 'former' }] }),
+    ask(_: number, { maxVersion = 10 }, { topics }: { topics: { topicId: string }[] }) {
+      const errorCode = maxVersion >= 10 ? ErrorCode.UNKNOWN_TOPIC_ID : ErrorCode.NONE;
+      return { topics: [{ name: '', topicId: topics[0]!.topicId, partitions: [{ partitionIndex: 0, errorCode }] }] };
+    },
+  };
+  const offsets = [{ topic: 't', topicId: 'former', partition: 0, offset: 1, leaderEpoch: -1 }];
+  await rejects(
+    setOffsets(cluster as unknown as ClusterClient, { id: 'g', offsets }),
+    /0 of 1 .* t-0: .*UNKNOWN_TOPIC_ID/,
+  );
+});
