@@ -6,7 +6,7 @@ import { offsetDeleteRequest, offsetDeleteResponse } from '../protocol/schema/47
 import { array, bigInt64, int16, int32, message, string } from '../protocol/schema_language.ts';
 import { accepted, AdminError, rejectionOf } from './admin_error.ts';
 import type { ClusterClient } from './cluster_client.ts';
-import { atCoordinator, changeAtCoordinator } from './coordinators.ts';
+import { atCoordinator, changeAtCoordinator, findCoordinator } from './coordinators.ts';
 import { stillInUse } from './groups.ts';
 import { checkUncut, epochsBefore } from './offset_epochs.ts';
 import {
@@ -53,22 +53,34 @@ export async function fetchOffsets(
   return found;
 }
 
+/** Returns the offsets of one group. A group that does not exist has none. */
+export function committedOffsets(cluster: ClusterClient, id: string): Promise<CommittedOffset[]> {
+  return atCoordinator(cluster, 'group', id, (nodeId) => offsetsOfGroup(cluster, nodeId, id));
+}
+
 /**
- * Returns the offsets of one group. A group that does not exist has none.
- *
- * @param awaited topics that the coordinator must know first, so that it returns no offsets of former ones with their names
+ * Like `committedOffsets`, but rejects as unavailable if the coordinator has other ids or partitions for these topics. Either side
+ * can be outdated, so look the topics up again before the next attempt.
  */
-export function committedOffsets(
+export async function agreedOffsets(
   cluster: ClusterClient,
   id: string,
-  awaited: TopicMetadata[] = [],
+  topics: TopicMetadata[],
 ): Promise<CommittedOffset[]> {
-  return atCoordinator(cluster, 'group', id, async (nodeId) => {
-    await checkAgreesOnIds(cluster, nodeId, awaited);
-    const offsets = (await fetchOffsets(cluster, nodeId, [id])).get(id)!;
-    if (offsets instanceof AdminError) throw offsets;
-    return offsets.sort(comparePartitions);
-  });
+  const nodeId = await findCoordinator(cluster, 'group', id);
+  await checkAgreesOnIds(cluster, nodeId, topics);
+  const sizes = new Map(topics.map(({ name, partitions }) => [name, partitions.length]));
+  for (const { name, errorCode, partitions } of (await cluster.metadataAt(nodeId, [...sizes.keys()])).topics) {
+    if (errorCode !== ErrorCode.NONE || partitions.length === sizes.get(name!)) continue;
+    throw new AdminError('unavailable', `topic ${name} has new partitions, and not all brokers know that yet`);
+  }
+  return offsetsOfGroup(cluster, nodeId, id);
+}
+
+async function offsetsOfGroup(cluster: ClusterClient, coordinator: number, id: string): Promise<CommittedOffset[]> {
+  const offsets = (await fetchOffsets(cluster, coordinator, [id])).get(id)!;
+  if (offsets instanceof AdminError) throw offsets;
+  return offsets.sort(comparePartitions);
 }
 
 /** Whether `committedOffsets` may leave out topics. Ask this first, because the coordinator can hear of a new right in between. */

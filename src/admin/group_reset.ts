@@ -1,10 +1,17 @@
 import { AdminError } from './admin_error.ts';
 import type { ClusterClient } from './cluster_client.ts';
-import { committedOffsets, mayHideOffsets, type CommittedOffset } from './group_offsets.ts';
+import { agreedOffsets, committedOffsets, mayHideOffsets, type CommittedOffset } from './group_offsets.ts';
 import { findGroup } from './groups.ts';
 import { findCuts, plannedEpochs } from './offset_epochs.ts';
 import { offsetsAt } from './offsets.ts';
-import { chosenPartitions, comparePartitions, existingTopics, partitionName, partitionsText } from './partitions.ts';
+import {
+  chosenOf,
+  comparePartitions,
+  existingTopics,
+  partitionName,
+  partitionsText,
+  type TopicMetadata,
+} from './partitions.ts';
 import type { Cut } from './read_position.ts';
 import type { ResetPlan, ResetRequest } from './shapes/groups.ts';
 import type { TopicPartition } from './shapes/topics.ts';
@@ -22,17 +29,18 @@ async function planOnce(cluster: ClusterClient, { id, to, topics }: ResetRequest
   // A partition that is left without an offset follows `auto.offset.reset`, which would skip the records of a replay.
   const takesWholeTopics = scope.length > 0 && to.kind !== 'shift' && to.kind !== 'group';
   const choices = topics ?? (takesWholeTopics ? scope.map(({ topic }) => ({ topic })) : undefined);
-  const partitions = choices === undefined ? scope : await partitionsOfChoices(cluster, choices);
+  const names = (choices ?? scope).map(({ topic }) => topic);
+  // The partitions and the ids must come from the same look-up, because a topic can be replaced at any time.
+  const found = await existingTopics(cluster, names);
+  const partitions = choices === undefined ? scope : partitionsOfChoices(found, choices);
   if (partitions.length === 0) {
     const advice = to.kind === 'group' || to.kind === 'shift' ? '' : '; name the topics in which to set them';
     throw new AdminError('not-found', `group ${sourceId} has no offsets${advice}`);
   }
 
-  const names = partitions.map(({ topic }) => topic);
-  const found = await existingTopics(cluster, names);
   // Fetch the offsets only now, so that the coordinator must know these topic ids. Those in `scope` may be of former topics.
-  const own = await committedOffsets(cluster, id, found);
-  const source = sourceId === id ? own : await committedOffsets(cluster, sourceId, found);
+  const own = await agreedOffsets(cluster, id, found);
+  const source = sourceId === id ? own : await agreedOffsets(cluster, sourceId, found);
   if (source.length < scope.length) {
     throw new AdminError('unavailable', `offsets of group ${sourceId} are being deleted`);
   }
@@ -145,18 +153,19 @@ function scopeWarnings(
   return [`this also skips records of ${partitionsText(skipped)}, where the group has no offset yet`];
 }
 
-/** Returns each chosen partition once, in order. Rejects if one does not exist. */
-export async function partitionsOfChoices(
-  cluster: ClusterClient,
+/** Returns each chosen partition once, in order. Throws if one does not exist. `found` has exactly the chosen topics. */
+export function partitionsOfChoices(
+  found: readonly TopicMetadata[],
   topics: NonNullable<ResetRequest['topics']>,
-): Promise<TopicPartition[]> {
+): TopicPartition[] {
   const chosen: TopicPartition[] = [];
-  // A topic costs the same requests however often it is named.
-  for (const [topic, choices] of Map.groupBy(topics, (choice) => choice.topic)) {
+  const byName = Map.groupBy(topics, (choice) => choice.topic);
+  for (const topic of found) {
+    const choices = byName.get(topic.name)!;
     const numbers = choices.flatMap(({ partitions = [] }) => partitions);
-    const named = numbers.length === 0 ? [] : await chosenPartitions(cluster, topic, numbers);
+    const named = chosenOf(topic, numbers);
     const isWhole = choices.some(({ partitions }) => partitions === undefined);
-    for (const one of isWhole ? await chosenPartitions(cluster, topic) : named) chosen.push(one);
+    for (const one of isWhole ? chosenOf(topic) : named) chosen.push(one);
   }
   if (chosen.length === 0) throw new AdminError('invalid', 'choose at least one partition');
   return chosen.sort(comparePartitions);

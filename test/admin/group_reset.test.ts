@@ -96,3 +96,41 @@ test('a copy or a shift takes no commits from a coordinator that has not heard o
     }
   }
 });
+
+/** Plans a reset of t, with one retry. The first look-up gets the first view, and so on; the last view stays. */
+async function plannedRows(views: [topicId: string, size: number][], ofCoordinator = views.at(-1)!): Promise<string[]> {
+  const metadataOf = ([topicId, length]: [string, number]) => {
+    const state = { errorCode: 0, leaderId: 1, replicaNodes: [1], isrNodes: [1], offset: 0 };
+    const partitions = Array.from({ length }, (_, partitionIndex) => ({ partitionIndex, ...state }));
+    return { topics: [{ name: 't', errorCode: 0, topicId, partitions }] };
+  };
+  const cluster = clusterOf(0n, -1);
+  const ask = cluster.ask.bind(cluster);
+  Object.assign(cluster, {
+    retrying: (work: () => Promise<unknown>) => work().catch(work),
+    metadata: () => metadataOf(views.length > 1 ? views.shift()! : views[0]!),
+    metadataAt: () => metadataOf(ofCoordinator),
+    ask: (...[nodeId, api, body]: Parameters<typeof ask>) =>
+      api.request.name === 'ListOffsetsRequest'
+        ? metadataOf(['', (body as ReturnType<typeof metadataOf>).topics[0]!.partitions.length])
+        : ask(nodeId, api, body),
+  });
+  const { offsets } = await planReset(cluster, { id: 'g', to: { kind: 'earliest' }, topics: [{ topic: 't' }] });
+  return offsets.map(({ topicId, partition }) => `${topicId}-${partition}`);
+}
+
+test('a plan has all partitions of a topic that was just replaced or enlarged', async () => {
+  for (const firstId of ['former', 'new']) {
+    deepEqual(
+      await plannedRows([
+        [firstId, 1],
+        ['new', 2],
+      ]),
+      ['new-0', 'new-1'],
+    );
+  }
+});
+
+test('no plan is made while the coordinator knows more or fewer partitions', async () => {
+  for (const size of [1, 3]) await rejects(plannedRows([['id', 2]], ['id', size]), /has new partitions/);
+});

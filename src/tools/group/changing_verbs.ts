@@ -4,7 +4,7 @@ import type { ClusterClient } from '../../admin/cluster_client.ts';
 import { committedOffsets, deleteOffsets, mayHideOffsets, setOffsets } from '../../admin/group_offsets.ts';
 import { partitionsOfChoices, planReset } from '../../admin/group_reset.ts';
 import { deleteGroup, existingGroup, stillInUse } from '../../admin/groups.ts';
-import { partitionName } from '../../admin/partitions.ts';
+import { existingTopics, partitionName } from '../../admin/partitions.ts';
 import type { ResetPlan, ResetRequest } from '../../admin/shapes/groups.ts';
 import { countText } from '../../base/figures.ts';
 import { visibleText } from '../../base/visible_text.ts';
@@ -115,7 +115,8 @@ async function deleteChosenOffsets(
   id: string,
   topics: Topics,
 ): Promise<Report> {
-  const chosen = new Set((await partitionsOfChoices(cluster, topics)).map(partitionName));
+  const names = topics.map(({ topic }) => topic);
+  const chosen = new Set(partitionsOfChoices(await existingTopics(cluster, names), topics).map(partitionName));
   const offsets = (await committedOffsets(cluster, id))
     .filter((one) => chosen.has(partitionName(one)))
     .map(({ topic, partition, committed }) => ({ topic, partition, committed: String(committed) }));
