@@ -84,4 +84,4 @@ const wrong = (why: string): AdminError =>
   new AdminError('invalid', `the JSON path ${why}; write it like $.items[*].price >= 10`);
 
 const STEP =
-  /^(?:\.\.?(?:\*|(?<name>[\p{L}\p{N}_@$-]+))|(?:\.\.)?\[(?:\*|(?<index>-?\d+)|'(?<single>[^']*)'|(?<double>"(?:[^"\\]|\\.)*"))\])/u;
+  /^(?:\.\.?(?:\*|(?<name>[\p{L}\p{M}\p{N}_@$-]+))|(?:\.\.)?\[(?:\*|(?<index>-?\d+)|'(?<single>[^']*)'|(?<double>"(?:[^"\\]|\\.)*"))\])/u;

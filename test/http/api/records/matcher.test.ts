@@ -86,3 +86,7 @@ test('a JSON path warns of a value that it cannot read, but not of a plain key',
   deepEqual([matches(record('{}')), warnings], [false, 0]);
   deepEqual([matches(record('{"id":7,"mean":NaN}')), warnings], [false, 1]);
 });
+
+test('a name in a JSON path can have combining marks, as in Hindi and Thai', () => {
+  equal(matcher('$.नाम.ชื่อ == 1', { syntax: 'json' })(record('{"नाम":{"ชื่อ":1}}')), true);
+});
