@@ -56,8 +56,10 @@ export interface PartitionCheckpoints {
   readonly highWatermarks: PartitionOffsets;
   /** Up to where each log was compacted. Empty if the checkpoint is damaged: everything is then compacted again. */
   readonly cleanedOffsets: PartitionOffsets;
+  /** Why the cleaner's checkpoint could not be read, or null. */
+  readonly cleanerFailure: LogFailure | null;
   /**
-   * Checkpoints that could not be read. They count as empty: recovery then takes longer, and a log begins with its
+   * Other checkpoints that could not be read. They count as empty: recovery then takes longer, and a log begins with its
    * first segment.
    */
   readonly failures: readonly LogFailure[];
@@ -78,6 +80,7 @@ export function readPartitionCheckpoints(disk: Disk, kernels: Kernels, logDirect
     logStartOffsets: read('log-start-offset-checkpoint'),
     highWatermarks: read('replication-offset-checkpoint'),
     cleanedOffsets: cleaned instanceof LogFailure ? new Map() : cleaned,
+    cleanerFailure: cleaned instanceof LogFailure ? cleaned : null,
     failures,
   };
 }

@@ -119,6 +119,11 @@ export class FoundLogs {
     const { disk, kernels, log } = this.#ports;
     for (const [directory, checkpoints] of this.#checkpoints.splice(0).entries()) {
       if (checkpoints === null) continue;
+      // This file must not be replaced unread, because it tells which logs may have gaps.
+      if (checkpoints.cleanerFailure?.isTransient === true) {
+        if (newNames.size > 0) return checkpoints.cleanerFailure;
+        this.#unread.add(directory);
+      }
       for (const [file, field] of FILES) {
         const others = [...checkpoints[field].keys()].filter((name) => !checkpoints.taken.has(name));
         // A file that could not be read may list any log, and may be readable at the next start.

@@ -153,7 +153,8 @@ test('a topic inherits neither the log nor any checkpoint of a former one with t
   assert.deepEqual([forget('t-0')?.isNoSpace, forget('other-0')], [true, null]);
   storage.faults.disarm();
   assert.equal(forget('t-0'), null);
-  const { failures, ...offsets } = readPartitionCheckpoints(disk, simKernels, '/data');
+  const { failures, cleanerFailure, ...offsets } = readPartitionCheckpoints(disk, simKernels, '/data');
+  assert.equal(cleanerFailure, null);
   assert.deepEqual([failures, Object.values(offsets).map(({ size }) => size)], [[], [0, 0, 0, 0]]);
 });
 
@@ -197,4 +198,16 @@ test('I1: a checkpoint that the start can neither read nor replace may list any 
   assert.equal(logs.forgetOthers(new Set()), null);
   assert.equal(logs.mayBeListed(0, 'gone-0'), true);
   assert.match(String(found().forgetOthers(new Set(['gone-0']))), /EMFILE/);
+});
+
+test("I12: if the start cannot read the cleaner's checkpoint, it stays and may list any log", () => {
+  const { machine: one, found } = machine();
+  const effect = { kind: 'error', code: 'ENFILE' } as const;
+  one.storage.faults.arm({ operations: ['open'], path: 'cleaner-offset-checkpoint', times: Infinity, effect });
+  const [logs, withNewLog] = [found(), found()];
+  one.storage.faults.disarm();
+  assert.equal(logs.forgetOthers(new Set()), null);
+  assert.equal(logs.mayBeListed(0, 't-0'), true);
+  assert.match(String(withNewLog.forgetOthers(new Set(['t-0']))), /ENFILE/);
+  assert.deepEqual([...readPartitionCheckpoints(one.disk, simKernels, '/data').cleanedOffsets], [['t-0', 60]]);
 });
