@@ -1,17 +1,11 @@
 import { AdminError } from './admin_error.ts';
+import { agreedTopics } from './agreed_topics.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { agreedOffsets, committedOffsets, mayHideOffsets, type CommittedOffset } from './group_offsets.ts';
 import { findGroup } from './groups.ts';
 import { findCuts, plannedEpochs } from './offset_epochs.ts';
 import { offsetsAt } from './offsets.ts';
-import {
-  chosenOf,
-  comparePartitions,
-  existingTopics,
-  partitionName,
-  partitionsText,
-  type TopicMetadata,
-} from './partitions.ts';
+import { chosenOf, comparePartitions, partitionName, partitionsText, type TopicMetadata } from './partitions.ts';
 import type { Cut } from './read_position.ts';
 import type { ResetPlan, ResetRequest } from './shapes/groups.ts';
 import type { TopicPartition } from './shapes/topics.ts';
@@ -31,7 +25,7 @@ async function planOnce(cluster: ClusterClient, { id, to, topics }: ResetRequest
   const choices = topics ?? (takesWholeTopics ? scope.map(({ topic }) => ({ topic })) : undefined);
   const names = (choices ?? scope).map(({ topic }) => topic);
   // The partitions and the ids must come from the same look-up, because a topic can be replaced at any time.
-  const found = await existingTopics(cluster, names);
+  const found = await agreedTopics(cluster, names, 0);
   const partitions = choices === undefined ? scope : partitionsOfChoices(found, choices);
   if (partitions.length === 0) {
     const advice = to.kind === 'group' || to.kind === 'shift' ? '' : '; name the topics in which to set them';

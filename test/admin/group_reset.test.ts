@@ -11,6 +11,7 @@ const CURRENT_EPOCH = 4;
 /** Returns a cluster with a log from 0 to 400, in which the epochs before the current one end at 100. */
 function clusterOf(committed: bigint, leaderEpoch: number): ClusterClient {
   const response = (fields: object) => ({
+    brokers: [],
     topics: [
       {
         name: 't',
@@ -89,7 +90,7 @@ test('a copy or a shift takes no commits from a coordinator that has not heard o
       const present = { ...(await cluster.metadata(['t'])).topics[0], topicId: 'new' };
       Object.assign(cluster, {
         askAny: () => ({ coordinators: [{ errorCode: 0, nodeId: 2 }] }),
-        metadata: () => ({ topics: [present] }),
+        metadata: () => ({ brokers: [], topics: [present] }),
         metadataAt: (nodeId: number) => ({ topics: [nodeId === 2 ? { name: 't', ...view } : present] }),
       });
       await rejects(planReset(cluster, { id: 'g', to }), { kind: 'unavailable', message: /not all brokers know/ });
@@ -102,7 +103,7 @@ async function plannedRows(views: [topicId: string, size: number][], ofCoordinat
   const metadataOf = ([topicId, length]: [string, number]) => {
     const state = { errorCode: 0, leaderId: 1, replicaNodes: [1], isrNodes: [1], offset: 0 };
     const partitions = Array.from({ length }, (_, partitionIndex) => ({ partitionIndex, ...state }));
-    return { topics: [{ name: 't', errorCode: 0, topicId, partitions }] };
+    return { brokers: [], topics: [{ name: 't', errorCode: 0, topicId, partitions }] };
   };
   const cluster = clusterOf(0n, -1);
   const ask = cluster.ask.bind(cluster);

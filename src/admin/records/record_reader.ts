@@ -9,6 +9,8 @@ import { cutOf, cutWarning, enterEpoch } from '../read_position.ts';
 import { FetchedRecords, type FetchedPartition, type ReadRange } from './fetched_records.ts';
 
 export interface ReaderOptions {
+  /** The topics for which the ranges were chosen. The reader fails if one has been replaced since. */
+  readonly topics?: readonly Pick<TopicMetadata, 'name' | 'topicId'>[];
   /** Whether records of open and aborted transactions are read too. */
   readonly readsUncommitted?: boolean;
   /** The size of a response, which only a single batch can exceed. 8 MiB by default. */
@@ -61,6 +63,7 @@ export class RecordReader implements Disposable {
     this.#cluster = cluster.fork();
     this.#ranges = new Set(ranges);
     this.#options = options;
+    for (const { name, topicId } of options.topics ?? []) this.#topicIds.set(name, topicId);
     options.signal?.addEventListener('abort', this.#close);
   }
 

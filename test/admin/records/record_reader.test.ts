@@ -1,7 +1,8 @@
-import { deepEqual, equal, match } from 'node:assert/strict';
+import { deepEqual, equal, match, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ClusterClient } from '../../../src/admin/cluster_client.ts';
 import { RecordReader } from '../../../src/admin/records/record_reader.ts';
+import { uuidOfWords } from '../../../src/base/uuid.ts';
 import { ErrorCode } from '../../../src/protocol/errors.ts';
 import type { FetchRequest } from '../../../src/protocol/schema/01_fetch.ts';
 
@@ -27,6 +28,21 @@ test('follows a partition that was added before its first look at the metadata',
   );
   await Array.fromAsync(reader);
   deepEqual(asked, [0, 2]);
+});
+
+test('does not read a topic that was replaced after its ranges were chosen', async () => {
+  const fork = {
+    options: { clock: { monotonicMs: () => 0 } },
+    retrying: (work: () => unknown) => work(),
+    metadata: () => ({ topics: [{ name: 't', errorCode: 0, topicId: uuidOfWords(2, 2, 2, 2), partitions: [] }] }),
+    [Symbol.dispose]() {},
+  };
+  using reader = new RecordReader(
+    { fork: () => fork } as unknown as ClusterClient,
+    [{ topic: 't', partition: 0, offset: 0, endOffset: 1 }],
+    { topics: [{ name: 't', topicId: uuidOfWords(1, 1, 1, 1) }] },
+  );
+  await rejects(Array.fromAsync(reader), /deleted and created again/);
 });
 
 test('warns once if a quota leaves one response after another empty', async () => {

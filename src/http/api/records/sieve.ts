@@ -1,4 +1,5 @@
 import type { ClusterClient } from '../../../admin/cluster_client.ts';
+import type { TopicMetadata } from '../../../admin/partitions.ts';
 import type { FetchedRecords, ReadRange } from '../../../admin/records/fetched_records.ts';
 import { RecordReader } from '../../../admin/records/record_reader.ts';
 import type { FoundRecords, RecordChoice, TopicRecord } from '../../../admin/shapes/records.ts';
@@ -31,6 +32,8 @@ export class Sieve {
     missing: [],
   };
   readonly cluster: ClusterClient;
+  /** The topic as `spansOf` has found it. All reads must be of that one. */
+  topics: readonly TopicMetadata[] = [];
   /** The monotonic time beyond which a long throttle time is not waited out. */
   deadlineMs = Infinity;
   /** Records with a later timestamp do not match. */
@@ -74,6 +77,7 @@ export class Sieve {
       ...READER_LIMITS,
       signal,
       followsBeyond,
+      topics: this.topics,
       warn: this.warn,
       throttled: (throttleMs) => {
         const leftMs = this.deadlineMs - this.#pace.clock.monotonicMs();

@@ -15,15 +15,17 @@ export interface Span {
 
 /** Returns what a request covers. `postponed` are the spans that its cursor leaves to later requests. */
 export async function spansOf(
-  { cluster, tally, warn }: Sieve,
+  sieve: Sieve,
   search: RecordChoice & Partial<RecordSearch>,
 ): Promise<{ spans: Span[]; postponed: Span[]; partitionCount: number }> {
+  const { cluster, tally, warn } = sieve;
   const { topic, fromOffset, fromTimeMs } = search;
   if (fromOffset !== undefined && fromTimeMs !== undefined) {
     throw new AdminError('invalid', 'give either fromOffset or fromTimeMs');
   }
   const given = search.cursor === undefined ? null : parseCursor(search.cursor);
   const topics = await existingTopics(cluster, [topic]);
+  sieve.topics = topics;
   const partitions = chosenOf(topics[0]!, given ? [...given.keys()] : search.partitions);
   const unavailable = new Set<number>();
   const offsetsAt = async (point: OffsetPoint): Promise<(number | null)[]> => {
