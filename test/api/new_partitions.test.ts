@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
+import { EarlyBatches } from '../../src/api/produce/early_batches.ts';
 import { Stalls } from '../../src/base/stalls.ts';
 import { uuidOfWords } from '../../src/base/uuid.ts';
 import { ErrorCode } from '../../src/protocol/errors.ts';
 import { listOffsetsRequest } from '../../src/protocol/schema/02_list_offsets.ts';
-import { Connection } from '../../src/shard/network/connection.ts';
+import { Connection, PAUSED_FOR_ARENA } from '../../src/shard/network/connection.ts';
 import { PartitionState } from '../../src/shared-memory/partition_columns.ts';
 import { replicaState } from '../../src/shared-memory/partition_table.ts';
 import { setQuota } from '../security/quotas/quota_fixture.ts';
@@ -64,37 +65,39 @@ test('a log that never opens is awaited only once', (context) => {
   shard.assertIdle();
 });
 
-test('records wait for a log no longer than their request allows', (context) => {
+test('the timeout of a request starts when its log is open', (context) => {
   const { socket, pass, errors } = opening(context);
-  socket.deliver(produceFrame(1, [0], 1, { timeoutMs: 5000 }));
+  socket.deliver(produceFrame(1, [0], -1, { timeoutMs: 5000 }));
   pass(0);
-  pass(4999);
+  pass(6000);
+  pass(5, replicaState.leader);
+  pass(4999, replicaState.leader);
   assert.deepEqual(errors(), []);
-  pass(1);
-  assert.deepEqual(errors(), [ErrorCode.NOT_LEADER_OR_FOLLOWER]);
+  pass(1, replicaState.leader);
+  assert.deepEqual(errors(), [ErrorCode.REQUEST_TIMED_OUT]);
 });
 
-test('a wait ends when its client gives up, so that the records behind it do not follow newer ones', (context) => {
-  const { shard, socket, pass, errors } = opening(context);
-  for (const id of [1, 2, 3]) {
-    socket.deliver(produceFrame(id, [0], 1));
-    pass(100);
+test('records with acks do not wait if their client has closed its side, or if the arena is full', (context) => {
+  for (const hasClosed of [true, false]) {
+    const { socket, pass, errors } = opening(context);
+    socket.deliver(produceFrame(1, [0], 1));
+    if (hasClosed) socket.events!.ended();
+    else {
+      context.mock.getter(Connection.prototype, 'mayGather', () => false);
+      (socket.events as Connection).pause(PAUSED_FOR_ARENA);
+    }
+    pass(5);
+    assert.deepEqual(errors(), [ErrorCode.NOT_LEADER_OR_FOLLOWER]);
   }
-  assert.equal(socket.isReading, true);
-  assert.deepEqual(errors(), []);
-  socket.events!.ended();
-  assert.equal(socket.isDestroyed, false);
-  pass(5);
-  assert.deepEqual(errors(), Array(3).fill(ErrorCode.NOT_LEADER_OR_FOLLOWER));
-  shard.assertIdle();
 });
 
-test('I6: if a client gives up a long wait, only its records with acks=0 are still written', (context) => {
+test('I6: if a client gives up waiting, only its records with acks=0 are still written', (context) => {
   const { shard, socket, pass } = opening(context);
   for (const acks of [1, 1, 0]) {
     socket.deliver(produceFrame(1, [0], acks, { bytes: 100 + acks }));
-    pass(1000);
+    pass(100);
   }
+  assert.equal(socket.isReading, true);
   socket.events!.ended();
   assert.equal(socket.isDestroyed, true);
   socket.close();
@@ -202,4 +205,13 @@ test('a quota does not keep a connection open that discards its input, but pause
   shard.settle();
   assert.equal(socket.hasEnded, true);
   assert.equal(shard.appendsHere.length, 0);
+});
+
+test('I6: a batch that an offline log has rejected is remembered, so that the next one cannot overtake it', (context) => {
+  const { socket, pass, errors } = opening(context);
+  const remembered = context.mock.method(EarlyBatches.prototype, 'rejected');
+  socket.deliver(produceFrame(1, [0], -1));
+  pass(0, replicaState.offline);
+  assert.deepEqual(errors(), [ErrorCode.KAFKA_STORAGE_ERROR]);
+  assert.equal(remembered.mock.callCount(), 1);
 });

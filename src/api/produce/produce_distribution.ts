@@ -74,6 +74,8 @@ export class ProduceDistribution implements UnpackingRequest, PausedRequest {
   /** Null unless the request has transactional batches. */
   #verification: ProduceVerification | null = null;
   #throttleMs = 0;
+  /** The request's timeout does not cover the wait for a log, because some clients lose records when they retry. */
+  #timeoutFromMs = 0;
   /** The error for all partitions if the client may not write the request's transactional batches. */
   #transactionDenial: ErrorCode = ErrorCode.NONE;
   /** The current topic. Null if it is unknown. */
@@ -123,6 +125,7 @@ export class ProduceDistribution implements UnpackingRequest, PausedRequest {
     request.parts = 1;
     this.#request = request;
     this.#throttleMs = 0;
+    this.#timeoutFromMs = request.arrivalMs;
     this.#isInTopic = false;
     this.unpackedBytesLeft = UNPACKED_BYTES_MAX + USUAL_RATIO_MAX * (bodyEnd - bodyStart);
     this.#template.begin(request.response, apiVersion, request.correlationId, walker.filledTopicCount);
@@ -161,7 +164,7 @@ export class ProduceDistribution implements UnpackingRequest, PausedRequest {
     if (verification.begin()) return true;
     const verifications = (this.#shared.verifications = youngMap(this.#shared.verifications));
     verifications.set(request, verification);
-    this.#host.expireAt(request, this.#deadlineMs(request));
+    this.#host.expireAt(request, this.#timeoutFromMs + Math.max(walker.timeoutMs, TIMEOUT_MS_MIN));
     verification.whenOver(() => {
       verifications.delete(request);
       request.deadlineMs = Infinity;
@@ -184,6 +187,7 @@ export class ProduceDistribution implements UnpackingRequest, PausedRequest {
 
   proceed(): boolean {
     const request = this.#request!;
+    if (request.origin.awaitsLog === true) this.#timeoutFromMs = this.#host.nowMs;
     request.origin.awaitsLog = false;
     if (request.isAbandoned) {
       request.parts--;
@@ -275,16 +279,10 @@ export class ProduceDistribution implements UnpackingRequest, PausedRequest {
       return shouldAwaitMetadata(request, host) ? 'await metadata' : null;
     }
     // While the socket is not read, the client may reconnect unnoticed. These records would then land behind its newer ones.
-    if (!request.silent && (request.origin.mayAwaitLog === false || host.nowMs >= this.#deadlineMs(request))) {
-      return null;
-    }
+    if (!request.silent && request.origin.mayAwaitLog === false) return null;
     const { partitionIndex } = this.#walker;
     const { newPartitions } = this.#shared;
     return newPartitions.shouldAwait(this.#topic!, partitionIndex, this.#row.state, request, host) ? 'await log' : null;
-  }
-
-  #deadlineMs({ arrivalMs }: Request): number {
-    return arrivalMs + Math.max(this.#walker.timeoutMs, TIMEOUT_MS_MIN);
   }
 
   #enterTopic(request: Request): void {
@@ -350,7 +348,8 @@ export class ProduceDistribution implements UnpackingRequest, PausedRequest {
   #rejectAtOnce(request: Request, errorCode: ErrorCode): void {
     this.#countRejection();
     noteOutcome(request, this.#at, errorCode, -1, -1, -1);
-    if (WITHOUT_LEADER.has(errorCode) && this.#hasHeader()) this.#awaitRetry(request);
+    const isRetried = WITHOUT_LEADER.has(errorCode) || errorCode === ErrorCode.KAFKA_STORAGE_ERROR;
+    if (isRetried && this.#hasHeader()) this.#awaitRetry(request);
     if (errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER && this.#shared.leader.find(this.#slot, this.#host)) {
       const { id, epoch } = this.#shared.leader;
       noteDetails(request, { place: this.#at, records: [], message: null, leader: { id, epoch } });
@@ -479,7 +478,7 @@ export class ProduceDistribution implements UnpackingRequest, PausedRequest {
     this.#template.end(request.throttleMs);
     request.parts--;
     if (request.parts === 0) completeProduce(request, host);
-    else if (timeoutMs >= 0 && acks === -1) host.expireAt(request, request.arrivalMs + timeoutMs);
+    else if (timeoutMs >= 0 && acks === -1) host.expireAt(request, this.#timeoutFromMs + timeoutMs);
   }
 }
 
@@ -499,7 +498,7 @@ const WITHOUT_LEADER: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_TOPIC_ID,
   ErrorCode.NOT_LEADER_OR_FOLLOWER,
 ]);
-/** A verification or a new log gets this time even if the request's timeout is shorter, or such a client could never write. */
+/** A verification gets this time even if the request's timeout is shorter, or such a client could never write. */
 const TIMEOUT_MS_MIN = 1000;
 /** A request may decompress to as much as one batch may, and to this many times its own size in addition. */
 const USUAL_RATIO_MAX = 32;

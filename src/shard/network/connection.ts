@@ -221,9 +221,9 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
     this.#responseBytes += bytes;
   }
 
-  /** The arrival of a request with acks that waits for a log. Infinity if there is none. */
-  get awaitsLogSinceMs(): number {
-    return this.awaitsLog && this.#newest?.silent === false ? this.#newest.arrivalMs : Infinity;
+  /** True while records with acks wait for a log. */
+  get awaitsLogWithAcks(): boolean {
+    return this.awaitsLog && this.#newest?.silent === false;
   }
 
   /** The request whose response is sent next. */
@@ -367,7 +367,7 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
   }
 
   get mayAwaitLog(): boolean {
-    return !this.mayNotWait || (this.mayGather && !this.closesWhenSent);
+    return !this.closesWhenSent && (this.mayGather || !this.isPausedFor(PAUSED_FOR_QUEUE | PAUSED_FOR_ARENA));
   }
 
   isPausedFor(reason: number): boolean {

@@ -297,8 +297,7 @@ export class Connections {
   /** Called when the client has closed its side. The connection closes when its requests are answered. */
   ended(connection: Connection): void {
     // This client has timed out, and repeats its queued records elsewhere. So its end counts as a reset.
-    const hasGivenUp = this.nowMs() - connection.awaitsLogSinceMs >= CLIENT_TIMEOUT_MS_MIN;
-    if (hasGivenUp && !connection.isSevered) return connection.socket.destroy();
+    if (connection.awaitsLogWithAcks && !connection.isSevered) return connection.socket.destroy();
     connection.closesWhenSent = true;
     this.#host.stopWaiting(connection);
     this.#finishIfDone(connection);
@@ -570,8 +569,6 @@ const LIGHT_ROUNDS_MAX = 4;
 const RECEIVED_BYTES_A_TURN = 1024 * 1024;
 /** Kept free, because the kernel still delivers data until reading has stopped on all connections. */
 const ARENA_RESERVE_BYTES = 256 * 1024;
-/** A client that closes its side sooner has not timed out, and may still read its responses. */
-const CLIENT_TIMEOUT_MS_MIN = 1000;
 const IDLE_SCAN_MS = 1000;
 const LONG_THROTTLE_MS = 60_000;
 /** A nearly full disk throttles no longer than this, so it never costs a connection. */
