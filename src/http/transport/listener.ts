@@ -14,6 +14,7 @@ import { exchange, refuse, type Application } from './exchange.ts';
 
 /** For the request line and all headers. A bearer token with hundreds of groups has 20 kB. */
 export const HEADER_BYTES_MAX = 32 * 1024;
+const STORE_CHECK_MS = 10_000;
 
 export interface ListenerOptions {
   readonly config: HttpConfig;
@@ -62,7 +63,13 @@ export async function listen(options: ListenerOptions): Promise<Listening> {
     const context = tls?.current();
     return typeof context === 'object' ? context.expiresMs : null;
   };
-  return { port: (server.address() as AddressInfo).port, expiresMs, close: () => void server.close() };
+  // A store that is damaged later must not bring back an authority that was removed while no client connected.
+  const timer = config.tls?.isFixed === false ? setInterval(() => tls!.current(), STORE_CHECK_MS).unref() : undefined;
+  const close = (): void => {
+    clearInterval(timer);
+    server.close();
+  };
+  return { port: (server.address() as AddressInfo).port, expiresMs, close };
 }
 
 /** This server never listens. It gets the connections after their TLS handshake, and `Connection` has all deadlines. */
