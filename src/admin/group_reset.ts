@@ -18,8 +18,10 @@ export function planReset(cluster: ClusterClient, request: ResetRequest): Promis
 async function planOnce(cluster: ClusterClient, { id, to, topics }: ResetRequest): Promise<ResetPlan> {
   const group = await findGroup(cluster, id);
   const sourceId = to.kind === 'group' ? to.id : id;
-  const isPartial = topics === undefined && (await mayHideOffsets(cluster, sourceId));
+  const wasPartial = topics === undefined && (await mayHideOffsets(cluster, sourceId));
   const scope = topics === undefined ? await committedOffsets(cluster, sourceId) : [];
+  // The user may have lost a right since the first check.
+  const isPartial = wasPartial || (topics === undefined && (await mayHideOffsets(cluster, sourceId)));
   // A partition that is left without an offset follows `auto.offset.reset`, which would skip the records of a replay.
   const takesWholeTopics = scope.length > 0 && to.kind !== 'shift' && to.kind !== 'group';
   const choices = topics ?? (takesWholeTopics ? scope.map(({ topic }) => ({ topic })) : undefined);
@@ -77,9 +79,8 @@ async function planOnce(cluster: ClusterClient, { id, to, topics }: ResetRequest
       note,
     };
   });
-  const warnings = isPartial
-    ? [`this leaves out any offsets of group ${sourceId} in topics that you may not describe`]
-    : [];
+  const warnings: string[] = [];
+  if (isPartial) warnings.push(`this leaves out any offsets of group ${sourceId} in topics that you may not describe`);
   if (topics === undefined) warnings.push(...scopeWarnings(to, own, offsets));
   warnings.push(...cutWarnings(offsets, ownCuts, cuts));
   const beyond = offsets.filter(

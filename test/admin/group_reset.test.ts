@@ -80,6 +80,17 @@ test('a plan warns if only the coordinator hides topics from the user', async ()
   ]);
 });
 
+test('a plan warns if the user loses a right just before the offsets are fetched', async () => {
+  const cluster = clusterOf(5n, -1);
+  const original = cluster.ask.bind(cluster);
+  const metadataAt = () => ({ topics: [{ errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, partitions: [] }] });
+  cluster.ask = (nodeId, api, body) => {
+    if (api.request.name === 'OffsetFetchRequest') Object.assign(cluster, { metadataAt });
+    return original(nodeId, api, body);
+  };
+  match((await planReset(cluster, { id: 'g', to: { kind: 'earliest' } })).warnings.join(), /may not describe/);
+});
+
 test('a copy or a shift takes no commits from a coordinator that has not heard of the present topic', async () => {
   for (const view of [{ topicId: 'former' }, { errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION }]) {
     for (const to of [
