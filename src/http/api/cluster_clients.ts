@@ -133,8 +133,10 @@ export class ClusterClients {
       clusterId: this.#node.boot.clusterId,
       requestTimeoutMs: REQUEST_TIMEOUT_MS,
       mayDecode: (apiKey, bytes) => !checksHeap || hasHeapFor(decodedBytes(apiKey, bytes)),
-      explain: ({ failure, why }, apiName, timeoutMs) =>
-        failure === 'timed-out' ? `has not answered ${apiName} within ${timeoutMs} ms` : `cannot be asked: ${why}`,
+      explain: ({ failure, why, awaitedCredentials }, apiName, timeoutMs) =>
+        failure === 'timed-out' && !awaitedCredentials
+          ? `has not answered ${apiName} within ${timeoutMs} ms`
+          : `cannot be asked: ${why}`,
     });
   }
 }

@@ -218,8 +218,8 @@ export function listenerForNodes({ listeners, interBrokerListener, joining }: No
   return ofControllers.find(isPlainSeed) ?? first;
 }
 
-function reasonOf({ failure, why, cause }: PeerFailure, hasTls: boolean): string {
-  if (cause === 'unsecured' || cause === 'tls-alert') return UNSECURED + why;
+function reasonOf({ failure, why, cause, awaitedCredentials }: PeerFailure, hasTls: boolean): string {
+  if (cause === 'unsecured' || cause === 'tls-alert' || awaitedCredentials) return UNSECURED + why;
   const isClosed = cause === 'closed' || why === 'ECONNRESET' || why === 'EPIPE';
   // With TLS 1.3, a client has finished its handshake before the server judges its certificate. It sees only the close.
   if (hasTls && isClosed) {

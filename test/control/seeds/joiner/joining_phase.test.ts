@@ -11,6 +11,7 @@ import { Internet, type SimHost } from '../../../simulation/ports/internet.ts';
 import { SimClock, WallTime } from '../../../simulation/ports/sim_clock.ts';
 import { SimDisk } from '../../../simulation/ports/sim_disk.ts';
 import { SimEntropy } from '../../../simulation/ports/sim_entropy.ts';
+import type { SimIssuer } from '../../../simulation/ports/sim_issuer.ts';
 import { simKernels } from '../../../simulation/ports/sim_kernels.ts';
 import { SimLog } from '../../../simulation/ports/sim_log.ts';
 import { simLogins } from '../../../simulation/ports/sim_logins.ts';
@@ -48,7 +49,7 @@ class Machine {
     this.log = new SimLog(world, name);
   }
 
-  begin(settings = SEEDS, isForced = false): this {
+  begin(settings = SEEDS, isForced = false, issuer: SimIssuer | null = null): this {
     const clock = new SimClock(this.#thread, new WallTime(this.#world));
     const ports = {
       clock,
@@ -58,7 +59,7 @@ class Machine {
       log: this.log,
       network: new SimNetwork(this.#host, this.#thread),
       digests: createDigests(),
-      ...simLogins(clock),
+      ...simLogins(clock, issuer),
     };
     const begun = beginJoining(ports, resolveNode(settings), isForced, {
       joined: (start) => (this.start = start),
@@ -278,4 +279,22 @@ test('the seeds may name the port of any controller listener in plain text', () 
       names,
     );
   }
+});
+
+test('a node whose OAuth issuer hangs does not blame the seeds', (t) => {
+  const { world, all } = machines('a');
+  const info = t.mock.method(all[0]!.log, 'info');
+  const settings = `${SEEDS}
+listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:SASL_PLAINTEXT
+sasl.enabled.mechanisms=OAUTHBEARER
+sasl.mechanism.controller.protocol=OAUTHBEARER
+sasl.oauthbearer.jwks.endpoint.url=http://127.0.0.1/keys
+sasl.oauthbearer.token.endpoint.url=http://127.0.0.1/token
+sasl.oauthbearer.client.credentials.client.id=a
+sasl.oauthbearer.client.credentials.client.secret=b
+sasl.oauthbearer.expected.issuer=i
+sasl.oauthbearer.expected.audience=k`;
+  all[0]!.begin(settings, false, { fetch: ignore } as unknown as SimIssuer);
+  world.runUntil(() => false, 10_000);
+  match(info.mock.calls.map((call) => call.arguments[0]).join(), /a:9093 runs, .* waiting for its OAuth issuer/);
 });

@@ -1,0 +1,17 @@
+import { equal } from 'node:assert/strict';
+import { test } from 'node:test';
+import { ClusterClients } from '../../../src/http/api/cluster_clients.ts';
+import type { ApiHost } from '../../../src/http/api/route.ts';
+import { resolveNode } from '../../config/sources.ts';
+import { simKernels } from '../../simulation/ports/sim_kernels.ts';
+import { ManualClock } from '../manual_clock.ts';
+import { imageWithBroker } from '../small_server.ts';
+
+test('a broker is not blamed for a login that waits for its issuer', () => {
+  const node = { config: resolveNode(''), boot: {}, image: imageWithBroker };
+  const host = { node, clock: new ManualClock(), kernels: simKernels } as unknown as ApiHost;
+  using cluster = new ClusterClients(host, host.node).ofNode();
+  const failure = { failure: 'timed-out', why: 'no token' } as const;
+  equal(cluster.options.explain(failure, 'Fetch', 5), 'has not answered Fetch within 5 ms');
+  equal(cluster.options.explain({ ...failure, awaitedCredentials: true }, 'Fetch', 5), 'cannot be asked: no token');
+});
