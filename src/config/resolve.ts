@@ -105,6 +105,7 @@ export function resolveConfig(sources: ConfigSources): ResolvedConfig {
   const node = buildNodeConfig(values, sources.machine, start, findings);
   if (node !== null) checkLockOut(values, node, findings);
   warnOfUnknownPrefixes(values, listenerSettings, node, findings);
+  if (node !== null) warnOfUnusedLogins(listenerSettings, node, findings);
   for (const entry of written.values()) {
     const key = findBrokerKey(entry.name);
     // The value of an unknown key may be a password.
@@ -289,6 +290,27 @@ function officialVariable(variable: string): string | null {
     .replace(/_SCRAM_SHA_(?=\d)/, '_SCRAM___SHA___')
     .replace(/(?<=^KAFKA_LISTENER_NAME_SASL)_(?=SSL_|PLAINTEXT_)/, '__');
   return official === variable ? null : official;
+}
+
+/** Warns if a listener's own key asks for certificates or SASL, but its protocol has none. */
+function warnOfUnusedLogins(
+  listenerSettings: ReadonlyMap<string, StoredConfig>,
+  { listeners }: NodeConfig,
+  findings: Findings,
+): void {
+  for (const { name, securityProtocol } of listeners) {
+    for (const [key, needed] of [
+      ['ssl.client.auth', 'SSL'],
+      ['sasl.enabled.mechanisms', 'SASL'],
+    ] as const) {
+      const setting = listenerSettings.get(`listener.name.${name.toLowerCase()}.${key}`);
+      if (!setting?.text || setting.value === 'none' || securityProtocol.includes(needed)) continue;
+      findings.warnings.push(
+        `${setting.key.name} (${setting.origin.place}) has no effect, because its listener uses ${securityProtocol}; ` +
+          `give it a protocol with ${needed} in listener.security.protocol.map`,
+      );
+    }
+  }
 }
 
 /** Warns of each key whose prefix names an unknown listener, or else an unknown mechanism. */

@@ -236,3 +236,11 @@ test('a config for TLS with the prefix of a mechanism is not blamed on its liste
   const { warnings } = resolveFile(`${FILE}listener.name.b.plain.ssl.client.auth=required`);
   assert.match(warnings.join(), /no effect, because only configs for SASL take the prefix of a mechanism/);
 });
+
+test('a listener that asks for a login which its protocol lacks causes a warning', () => {
+  const warningsOf = (line: string) => resolveFile(`${FILE}listener.name.${line}`).warnings.join();
+  assert.match(warningsOf('CONTROLLER.ssl.client.auth=required'), /no effect, because its listener uses PLAINTEXT/);
+  assert.match(warningsOf('a.sasl.enabled.mechanisms=PLAIN'), /no effect, because its listener uses SSL/);
+  assert.equal(warningsOf('controller.ssl.client.auth=none'), '');
+  assert.equal(warningsOf('b.ssl.client.auth=required'), '');
+});
