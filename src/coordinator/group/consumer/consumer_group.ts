@@ -5,7 +5,7 @@ import type { GroupAccount } from '../group_budget.ts';
 import type { GroupCluster } from '../group_cluster.ts';
 import type { NamedTopic, TopicNames } from '../topic_names.ts';
 import { CONSUMER_KINDS, EXPRESSION, TOPIC_LIST, type ConsumerMember } from './consumer_records.ts';
-import { expressionOf } from './subscription.ts';
+import { expressionOf, hasName } from './subscription.ts';
 
 /** A group of the consumer protocol (KIP-848). Some of its members may still speak the classic one. */
 export class ConsumerGroup extends AssignedGroup<ConsumerMember, ConsumerGroupMetadataValue> {
@@ -64,13 +64,13 @@ export class ConsumerGroup extends AssignedGroup<ConsumerMember, ConsumerGroupMe
     return this.#topics.has(topic) || this.#unmatched.size > 0;
   }
 
-  /** Whether a subscribed topic has a partition that no member holds. */
+  /** Whether a subscribed topic has a partition that none of its subscribers holds. */
   hasUnreadPartitions(topics: TopicNames): boolean {
     for (const name of this.#topics.keys()) {
       const topic = topics.byName(name);
       if (topic === undefined) continue;
       for (let partition = 0; partition < topic.partitionCount; partition++) {
-        if (this.holdersOf(topic.id, partition).length === 0) return true;
+        if (!this.holdersOf(topic.id, partition).some((id) => this.#isSubscriber(id, name))) return true;
       }
     }
     return false;
@@ -119,6 +119,12 @@ export class ConsumerGroup extends AssignedGroup<ConsumerMember, ConsumerGroupMe
     if (old !== undefined) addToCount(this.#votes, old.serverAssignor, -1);
     if (now !== undefined) addToCount(this.#votes, now.serverAssignor, 1);
     this.#moveSubscriber(id, expressionOf(old), expressionOf(now));
+  }
+
+  #isSubscriber(memberId: string, topic: string): boolean {
+    const member = this.members.get(memberId);
+    if (member === undefined) return false;
+    return hasName(member.subscribedTopicNames, topic) || hasName(this.matchesOf(member), topic);
   }
 
   #countProtocols(member: ConsumerMember | undefined, change: number): void {

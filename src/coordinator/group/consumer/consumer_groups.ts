@@ -260,7 +260,7 @@ export class ConsumerGroups {
   }
 
   /**
-   * Begins a new epoch, once, if a loaded group is stable although nobody has some of its partitions. Apache Kafka leaves a group
+   * Begins a new epoch, once, if a loaded group is stable although some partitions lack a reader. Apache Kafka leaves a group
    * like that if a member changes to an expression that matches nothing, or if a static member converts it during a rebalance.
    */
   #checkLoadedTarget(group: ConsumerGroup): Rejection | null {

@@ -42,20 +42,24 @@ test('an expression matches whole names, adds to the named topics, and follows t
 });
 
 test('partitions get a reader if Apache Kafka has kept the target of a member whose new expression matches nothing', () => {
-  const groups = new ConsumerMachine();
-  const [a, b] = [groups.start('a', ORDERS), groups.start('b', ORDERS)];
-  groups.settle();
-  const { batches } = groups.log;
-  const settled = batches.length;
-  a.beat(byExpression('later.*'));
-  // Kafka stores the member, its revocation and the empty list of topics, but no epoch or target.
-  const kinds = [5, 8, 16];
-  const later = batches.splice(settled).flatMap(({ bytes }) => recordsOf(bytes));
-  const earlier = batches.splice(0).flatMap(({ bytes }) => recordsOf(bytes));
-  groups.log.store(batchOf([...earlier, ...later.filter(({ key }) => kinds.includes(key[1]!))]));
-  groups.reload();
-  groups.settle();
-  deepEqual([a.partitions, b.partitions.length], [[], 4]);
+  // Kafka stores the member and the empty list of topics, but no epoch or target. From 4.2 on, it also stores the revocation.
+  for (const kinds of [
+    [5, 16],
+    [5, 8, 16],
+  ]) {
+    const groups = new ConsumerMachine();
+    const [a, b] = [groups.start('a', ORDERS), groups.start('b', ORDERS)];
+    groups.settle();
+    const { batches } = groups.log;
+    const settled = batches.length;
+    a.beat(byExpression('later.*'));
+    const later = batches.splice(settled).flatMap(({ bytes }) => recordsOf(bytes));
+    const earlier = batches.splice(0).flatMap(({ bytes }) => recordsOf(bytes));
+    groups.log.store(batchOf([...earlier, ...later.filter(({ key }) => kinds.includes(key[1]!))]));
+    groups.reload();
+    groups.settle();
+    deepEqual([a.partitions, b.partitions.length], [[], 4]);
+  }
 });
 
 test('an expression protects offsets until its last subscriber has dropped it or left', () => {
