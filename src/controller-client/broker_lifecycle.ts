@@ -30,6 +30,8 @@ interface AppliedMetadata {
   readonly registration: () => RegisteredProcess | null;
   /** Whether this broker leaves the cluster for good, and gets no new replicas. */
   readonly isDecommissioning: () => boolean;
+  /** Whether `metadata.version` has cordoned directories. If not, the controller may lack that field of a heartbeat. */
+  readonly supportsCordons: () => boolean;
   /** Whether this node is out of service, because it cannot store new metadata. */
   readonly isWithdrawn: () => boolean;
   /** Whether a broker is in a controlled shutdown. It may stop when the others have applied who leads its partitions. */
@@ -203,6 +205,7 @@ export class BrokerLifecycle {
     }
     this.#reportedOffset = metadata.offset();
     this.#reportedDirectories = failed;
+    const cordoned = metadata.isDecommissioning() ? registration.logDirs : [];
     return {
       apiKey: ApiKey.BrokerHeartbeat,
       body: {
@@ -212,7 +215,7 @@ export class BrokerLifecycle {
         wantFence: !this.#isOpened || metadata.isWithdrawn(),
         wantShutDown: this.#isStopping,
         offlineLogDirs: failed,
-        cordonedLogDirs: metadata.isDecommissioning() ? registration.logDirs : [],
+        cordonedLogDirs: metadata.supportsCordons() ? cordoned : null,
       },
     };
   }

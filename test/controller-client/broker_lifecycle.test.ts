@@ -23,6 +23,7 @@ class Broker {
   registration: RegisteredProcess | null = null;
   isAnyLeaving = false;
   isDecommissioning = false;
+  supportsCordons = true;
   /** Everything but the requests. */
   readonly told: BrokerEffect[] = [];
   readonly lifecycle: BrokerLifecycle;
@@ -55,6 +56,7 @@ class Broker {
         isWithdrawn: () => false,
         isAnyLeaving: () => this.isAnyLeaving,
         isDecommissioning: () => this.isDecommissioning,
+        supportsCordons: () => this.supportsCordons,
       },
     });
     this.step({ kind: 'tick' });
@@ -141,6 +143,14 @@ test('a broker that leaves the cluster for good gets no new replicas', () => {
   broker.isDecommissioning = true;
   broker.wait();
   deepEqual(broker.heartbeat!.cordonedLogDirs, [topicId(7), topicId(8)]);
+});
+
+test('a heartbeat has no cordoned directories while the controller may be too old for them', () => {
+  const broker = new Broker();
+  broker.supportsCordons = false;
+  broker.start();
+  broker.wait();
+  equal(broker.heartbeat!.cordonedLogDirs, null);
 });
 
 test('the broker asks to be unfenced as soon as its logs are open and it has read its registration', () => {

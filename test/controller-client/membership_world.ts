@@ -202,6 +202,7 @@ export class MembershipWorld {
         isDecommissioning: () => false,
         isWithdrawn: () => false,
         isAnyLeaving: () => [...reader.image.cluster.brokers.values()].some((one) => one.isInControlledShutdown),
+        supportsCordons: () => true,
       },
     });
     const reports = new DirectoryReports(id, () => lifecycle.epoch);

@@ -226,6 +226,7 @@ export class NodeRegistration {
         offset: () => metadata.appliedOffset,
         registration: () => metadata.image.cluster.brokers.get(brokerId) ?? null,
         isDecommissioning: this.#options.isDecommissioning,
+        supportsCordons: () => metadata.image.features.metadataVersion >= METADATA_VERSION_OF.cordonedLogDirectories,
         isWithdrawn: () => metadata.isWithdrawn,
         isAnyLeaving: () =>
           [...metadata.image.cluster.brokers.values()].some((one) => one.isInControlledShutdown && !one.isFenced),
