@@ -86,7 +86,7 @@ export type QuorumEffect =
   | { readonly kind: 'append-voters'; readonly quorum: QuorumFacts }
   /** Append records of the leader. */
   | { readonly kind: 'append-fetched'; readonly records: Uint8Array }
-  /** Remove everything from this offset on. It was never committed. */
+  /** Remove everything from this offset on, with the whole batch that contains it. It was never committed. */
   | { readonly kind: 'truncate'; readonly endOffset: number }
   /** Bring the log to stable storage up to its present end. */
   | { readonly kind: 'sync' }

@@ -1,4 +1,5 @@
 import { assert } from '../base/assert.ts';
+import { viewOf } from '../base/bytes.ts';
 import type { ConsensusLog, EpochEnd } from '../consensus/consensus_log.ts';
 import type { ElectionState } from '../consensus/messages.ts';
 import type { ReplicaKey } from '../consensus/replica_key.ts';
@@ -8,6 +9,7 @@ import { LogFailure } from '../log/log_failure.ts';
 import type { PartitionLog } from '../log/partition_log.ts';
 import type { Clock } from '../port/clock.ts';
 import { DiskError } from '../port/disk.ts';
+import { baseOffsetOf } from '../protocol/record_batch.ts';
 import { BatchAppends } from './batch_appends.ts';
 import { CommittedMark } from './committed_mark.ts';
 import { checkFetched } from './fetched_batches.ts';
@@ -311,7 +313,7 @@ export class QuorumLog implements ConsensusLog {
   }
 
   /**
-   * Removes everything from `endOffset` on, which must be the end of a batch. Calls `done`, at once or later, when that
+   * Removes everything from `endOffset` on, with the whole batch that contains it. Calls `done`, at once or later, when that
    * is on stable storage. Fails with `refused` if a snapshot contains the records, because they were committed.
    */
   truncateTo(endOffset: number, done: (failure: LogFailure | null) => void): void {
@@ -321,14 +323,22 @@ export class QuorumLog implements ConsensusLog {
       return done(new LogFailure('refused', this.#log.directory, detail));
     }
     const changed = this.#beginChange(done);
+    const newEnd = this.#startOfBatchAt(endOffset);
     this.#reads.clear();
-    this.#recoveryPoint.lowerTo(endOffset, (lowered) => {
+    this.#recoveryPoint.lowerTo(newEnd, (lowered) => {
       if (this.#isClosed || lowered !== null) return changed(lowered);
       this.#log.truncateTo(endOffset, (failure) => {
         this.#history.truncateTo(this.endOffset);
         changed(failure);
       });
     });
+  }
+
+  /** Returns the start of the log if the batch cannot be read. */
+  #startOfBatchAt(offset: number): number {
+    if (offset <= this.startOffset || offset >= this.endOffset) return offset;
+    const batch = this.#reads.read(offset, 1);
+    return batch instanceof LogFailure ? this.startOffset : baseOffsetOf(viewOf(batch), 0);
   }
 
   /**

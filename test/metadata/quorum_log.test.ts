@@ -372,3 +372,13 @@ test('a recovery point without its copy counts, as earlier versions have written
   machine.put('/data/recovery-point-offset-checkpoint', Buffer.from('0\n1\n__cluster_metadata 0 77\n'));
   assert.equal(succeeded(RecoveryPoint.read(machine.disk, simKernels, '/data', METADATA_QUORUM)).offset, 77);
 });
+
+test('I19: a log that was cut inside a batch opens after a crash', () => {
+  const machine = new LogMachine(1);
+  const log = lead(machine);
+  appendTopics(log, 1, 0, 3);
+  assert.equal(sync(machine, log), null);
+  assert.equal(truncate(machine, log, log.endOffset - 1), null);
+  machine.crash(true);
+  assert.deepEqual(topicsIn(open(machine)), names(2));
+});
