@@ -18,10 +18,8 @@ export function planReset(cluster: ClusterClient, request: ResetRequest): Promis
 async function planOnce(cluster: ClusterClient, { id, to, topics }: ResetRequest): Promise<ResetPlan> {
   const group = await findGroup(cluster, id);
   const sourceId = to.kind === 'group' ? to.id : id;
-  const wasPartial = topics === undefined && (await mayHideOffsets(cluster, sourceId));
-  const scope = topics === undefined ? await committedOffsets(cluster, sourceId) : [];
-  // The user may have lost a right since the first check.
-  const isPartial = wasPartial || (topics === undefined && (await mayHideOffsets(cluster, sourceId)));
+  const { scope, isPartial } =
+    topics === undefined ? await scopeOf(cluster, sourceId) : { scope: [], isPartial: false };
   // A partition that is left without an offset follows `auto.offset.reset`, which would skip the records of a replay.
   const takesWholeTopics = scope.length > 0 && to.kind !== 'shift' && to.kind !== 'group';
   const choices = topics ?? (takesWholeTopics ? scope.map(({ topic }) => ({ topic })) : undefined);
@@ -95,6 +93,13 @@ async function planOnce(cluster: ClusterClient, { id, to, topics }: ResetRequest
   const epochs = await plannedEpochs(cluster, aboveZero, { topics: found });
   const rows = offsets.map((one) => ({ ...one, leaderEpoch: epochs.get(partitionName(one)) ?? -1 }));
   return { id, members: group?.members.length ?? 0, offsets: rows, warnings };
+}
+
+/** Returns the offsets of a group, and whether some may be hidden. Rights can change at any time, so it asks before and after. */
+async function scopeOf(cluster: ClusterClient, id: string): Promise<{ scope: CommittedOffset[]; isPartial: boolean }> {
+  const wasPartial = await mayHideOffsets(cluster, id);
+  const scope = await committedOffsets(cluster, id);
+  return { scope, isPartial: wasPartial || (await mayHideOffsets(cluster, id)) };
 }
 
 /** Returns where these partitions were cut after their commits, by `partitionName`. */
