@@ -302,6 +302,8 @@ function warnOfUnusedLogins(
     for (const [key, needed] of [
       ['ssl.client.auth', 'SSL'],
       ['sasl.enabled.mechanisms', 'SASL'],
+      ['sasl.jaas.config', 'SASL'],
+      ...MECHANISM_CLASSES.keys().map((mechanism) => [`${mechanism.toLowerCase()}.sasl.jaas.config`, 'SASL'] as const),
     ] as const) {
       const setting = listenerSettings.get(`listener.name.${name.toLowerCase()}.${key}`);
       if (!setting?.text || setting.value === 'none' || securityProtocol.includes(needed)) continue;
