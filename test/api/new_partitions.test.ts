@@ -215,3 +215,29 @@ test('I6: a batch that an offline log has rejected is remembered, so that the ne
   assert.deepEqual(errors(), [ErrorCode.KAFKA_STORAGE_ERROR]);
   assert.equal(remembered.mock.callCount(), 1);
 });
+
+test('a request that exceeds its quota and waits in vain costs no records behind it', (context) => {
+  const { shard, socket, pass } = opening(context);
+  Object.defineProperty(shard.image.cluster.brokers, 'size', { value: 2 });
+  setQuota(shard.image.quotas, { user: null }, 'producer_byte_rate', 10);
+  socket.deliver(produceFrame(1, [0], 0, { topic: 'unknown', bytes: 1000 }));
+  pass(1, replicaState.leader);
+  assert.equal(socket.isReading, true);
+  for (const acks of [0, 1, 0]) socket.deliver(produceFrame(1, [0], acks));
+  pass(1000, replicaState.leader);
+  // The client repeats the request with acks.
+  assert.equal(shard.appendsHere.length, 2);
+  while (shard.appendsHere.length > 0) answerNext(shard.appendsHere, 0, 0);
+  shard.settle();
+  assert.equal(socket.hasEnded, true);
+  shard.assertIdle();
+});
+
+test('a frame of an invalid size does not free the requests before it of their quota', (context) => {
+  const { shard, socket, pass } = opening(context);
+  setQuota(shard.image.quotas, { user: null }, 'producer_byte_rate', 10);
+  const frame = produceFrame(1, [0], 0, { bytes: 1000 });
+  socket.deliver(Buffer.concat([frame, frame, Uint8Array.of(127, 255, 255, 255)]));
+  pass(1, replicaState.leader);
+  assert.equal(shard.appendsHere.length, 1);
+});

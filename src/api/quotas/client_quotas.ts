@@ -50,8 +50,7 @@ export class ClientQuotas {
     if (apiKey !== ApiKey.Produce) return;
     const { produced } = account;
     const debtMs = produced?.charge(request.bodyEnd - request.framePlace, host.nowMs) ?? 0;
-    // A cut connection discards new records until its queue is empty, so it must not pause. The next one pays the debt.
-    if (debtMs > 0 && origin.isCut !== true) throttle(request, produced!, debtMs, host);
+    if (debtMs > 0) throttle(request, produced!, debtMs, host);
   }
 
   /**

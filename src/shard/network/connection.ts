@@ -106,6 +106,9 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
    * connection ends after the responses to the requests before them.
    */
   isCut = false;
+  /** True if `cut` was called. The client still sends records, and all are lost until the connection ends. */
+  isDraining = false;
+  #hasOnlyRecordsWithoutAcks = false;
   /** True if the client has closed its side. Its requests are still answered. */
   hasEnded = false;
   /** True if nothing more is read and the connection closes when all responses are sent. */
@@ -291,7 +294,10 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
   }
 
   cut(why: string): void {
-    if (!this.isCut) this.#owner.dropBehind(this, why);
+    if (this.isCut) return;
+    this.isDraining = true;
+    this.#owner.cancelThrottle(this);
+    this.#owner.dropBehind(this, why);
   }
 
   copied(bytes: number): void {
@@ -396,6 +402,19 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
    */
   sever(): boolean {
     if (!this.isOpen || this.isRefused || this.login?.isComplete === false) return false;
+    this.keepOnlyRecordsWithoutAcks();
+    if (this.frames.size === 0 && !(this.hasPausedRequest && this.#newest?.silent === true)) return false;
+    this.isSevered = true;
+    this.isBlocked = false;
+    this.finishedMs = this.#owner.nowMs();
+    this.#receiver.release();
+    return true;
+  }
+
+  /** Drops all other queued requests. Call it only when no more can arrive. */
+  keepOnlyRecordsWithoutAcks(): void {
+    if (this.#hasOnlyRecordsWithoutAcks) return;
+    this.#hasOnlyRecordsWithoutAcks = true;
     const { frames } = this;
     const { arena } = this.#owner;
     let isSameSession = true;
@@ -406,12 +425,6 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
       if (isSameSession && isProduceWithoutAcks(arena.view, place, length)) frames.push(place, length);
       else arena.releaseFrom(place);
     }
-    if (frames.size === 0 && !(this.hasPausedRequest && this.#newest?.silent === true)) return false;
-    this.isSevered = true;
-    this.isBlocked = false;
-    this.finishedMs = this.#owner.nowMs();
-    this.#receiver.release();
-    return true;
   }
 
   /** Releases the memory of all frames, the incomplete one included. */
@@ -440,6 +453,7 @@ interface ConnectionOwner {
   closed(connection: Connection, tlsFailure?: string): void;
   drop(connection: Connection, why: string): void;
   dropBehind(connection: Connection, why: string): void;
+  cancelThrottle(connection: Connection): void;
 }
 
 /**

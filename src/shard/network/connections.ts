@@ -222,6 +222,8 @@ export class Connections {
 
   /** Stops reading if enough frames are queued. Behind a paused request one is enough, because it may wait for seconds. */
   limitQueue(connection: Connection): void {
+    // If this wait is in vain, unread records are lost. The client keeps its debt, so a later request pauses for it.
+    if (connection.awaitsLog && !connection.awaitsLogWithAcks) this.cancelThrottle(connection);
     // The producer may close meanwhile. With acks, that must end the wait. Without, the next response would cause a reset,
     // which destroys unread bytes.
     if (connection.awaitsLog && connection.mayGather) return connection.resume(PAUSED_FOR_QUEUE);
@@ -273,6 +275,8 @@ export class Connections {
   /** Until then, nothing of the connection is read or begun, but its responses leave. Ignored while the node stops. */
   throttle(connection: Connection, untilMs: number): void {
     if (this.#isStopping || untilMs <= connection.throttledUntilMs) return;
+    // A pause would lose records. The requests that the client can repeat must not escape their quotas, so they are dropped.
+    if (connection.isDraining) return connection.keepOnlyRecordsWithoutAcks();
     connection.throttledUntilMs = untilMs;
     connection.pause(PAUSED_FOR_THROTTLE);
     // A quota can pause for days. A timer would outlive its connection, so the scan for idle ones ends long pauses.
@@ -281,10 +285,7 @@ export class Connections {
 
   /** Ends all throttle times, because the quotas have changed. A client that still exceeds one is throttled again. */
   endAllThrottles(): void {
-    for (const connection of this.#open.values()) {
-      connection.throttledUntilMs = 0;
-      if (connection.isPausedFor(PAUSED_FOR_THROTTLE)) this.#endThrottle(connection);
-    }
+    for (const connection of this.#open.values()) this.cancelThrottle(connection);
   }
 
   written(connection: Connection): void {
@@ -479,6 +480,11 @@ export class Connections {
       // A longer throttle time may have replaced this one.
       if (connection !== undefined && connection.throttledUntilMs <= nowMs) this.#endThrottle(connection);
     }
+  }
+
+  cancelThrottle(connection: Connection): void {
+    connection.throttledUntilMs = 0;
+    if (connection.isPausedFor(PAUSED_FOR_THROTTLE)) this.#endThrottle(connection);
   }
 
   #endThrottle(connection: Connection): void {
