@@ -1,6 +1,7 @@
 import { producerIdAt, type ProducerId } from '../../log/producer_id.ts';
 import type { ProduceRequestWalker } from '../../protocol/produce_walker.ts';
 import { baseSequenceOf, lastSequenceOf, PRODUCER_ID_AT, producerEpochOf } from '../../protocol/record_batch.ts';
+import type { RequestOrigin } from '../request.ts';
 
 /** The latest rejection of one producer in one partition. */
 interface Rejection {
@@ -21,15 +22,17 @@ interface Rejection {
  */
 export class EarlyBatches {
   readonly #producers = new Map<ProducerId, Map<string, Rejection>>();
+  readonly #lastRejectionMs = new WeakMap<RequestOrigin, number>();
   #keyCount = 0;
   #nextExpiryMs = 0;
   #nextEvictionMs = 0;
 
   /** Takes note that the walker's current batch, which has a whole header, was rejected. */
-  rejected(walker: ProduceRequestWalker, hasTopicIds: boolean, nowMs: number): void {
+  rejected(walker: ProduceRequestWalker, hasTopicIds: boolean, nowMs: number, origin?: RequestOrigin): void {
     const { view, recordsStart } = walker;
     const producerId = producerIdAt(view, recordsStart + PRODUCER_ID_AT);
     if (producerId === -1) return;
+    if (origin !== undefined) this.#lastRejectionMs.set(origin, nowMs);
     this.#expire(nowMs);
     const lacksFirst = baseSequenceOf(view, recordsStart) === 0;
     // Each change of a leader rejects many later batches. They must leave room for first ones.
@@ -44,6 +47,11 @@ export class EarlyBatches {
     } else if (earlier.lacksFirst && !lacksFirst) return;
     rejections.set(key, { atMs: nowMs, lacksFirst, lastSequence: lastSequenceOf(view, recordsStart) });
     this.#producers.set(producerId, rejections);
+  }
+
+  /** Returns whether a rejected batch of this connection may still be remembered. */
+  concern(origin: RequestOrigin, nowMs: number): boolean {
+    return nowMs - (this.#lastRejectionMs.get(origin) ?? -Infinity) < KEPT_MS;
   }
 
   /**

@@ -341,8 +341,8 @@ export class ProduceDistribution implements UnpackingRequest, PausedRequest {
     return this.#shared.earlyBatches.extend(this.#walker, apiVersion >= TOPIC_IDS_FROM, this.#host.nowMs);
   }
 
-  #awaitRetry({ apiVersion }: Request): void {
-    this.#shared.earlyBatches.rejected(this.#walker, apiVersion >= TOPIC_IDS_FROM, this.#host.nowMs);
+  #awaitRetry({ apiVersion, origin }: Request): void {
+    this.#shared.earlyBatches.rejected(this.#walker, apiVersion >= TOPIC_IDS_FROM, this.#host.nowMs, origin);
   }
 
   #rejectAtOnce(request: Request, errorCode: ErrorCode): void {

@@ -222,3 +222,19 @@ test('a connection that has lost its address on the way is closed, because ACLs 
   assert.equal(mock.callCount(), 1);
   node.runUntil(() => ![...host.endpoints].some(({ remoteAddress }) => remoteAddress === ''));
 });
+
+test('a connection stays for as long as its shard remembers a rejected batch of it', () => {
+  const node = new ProducersOfNode(2, 1);
+  const clients = connectOnAll(node, 2);
+  for (let idle = 0; idle < 5 * clients.length; idle++) node.connect();
+  for (const [id, client] of clients.entries()) {
+    const records = makeBatch({ baseOffset: 0, timestamps: [0], producer: { id, epoch: 0, baseSequence: 0 } });
+    const topicData = [{ name: 'unknown', partitionData: [{ index: 0, records }] }];
+    client.send(PRODUCE, { acks: -1, timeoutMs: 1000, topicData }, () => {}, assert.fail);
+    node.write(client, MANY);
+  }
+  assert.equal(node.node.host.handOvers, 0);
+  node.world.runUntil(() => false, 36_000);
+  for (const client of clients) node.write(client, MANY);
+  assert.equal(new Set(clients.map((client) => node.shardOf(client))).size, 1);
+});
