@@ -61,11 +61,15 @@ export function committedOffsets(cluster: ClusterClient, id: string): Promise<Co
 /**
  * Like `committedOffsets`, but rejects as unavailable if the coordinator has other ids or partitions for these topics. Either side
  * can be outdated, so look the topics up again before the next attempt.
+ *
+ * @param awaitsWrites whether the coordinator's writes must be replicated first. Until then, Apache Kafka returns the offsets of
+ *   a deleted topic for a new one with its name.
  */
 export async function agreedOffsets(
   cluster: ClusterClient,
   id: string,
   topics: TopicMetadata[],
+  awaitsWrites: boolean,
 ): Promise<CommittedOffset[]> {
   const nodeId = await findCoordinator(cluster, 'group', id);
   await checkAgreesOnIds(cluster, nodeId, topics);
@@ -73,6 +77,14 @@ export async function agreedOffsets(
   for (const { name, errorCode, partitions } of (await cluster.metadataAt(nodeId, [...sizes.keys()])).topics) {
     if (errorCode !== ErrorCode.NONE || partitions.length === sizes.get(name!)) continue;
     throw new AdminError('unavailable', `topic ${name} has new partitions, and not all brokers know that yet`);
+  }
+  if (awaitsWrites) {
+    // The request names no topics, so it does not wait for open transactions.
+    const { groups } = await cluster.ask(nodeId, OFFSET_FETCH, {
+      groups: [{ groupId: id, topics: [] }],
+      requireStable: true,
+    });
+    if (groups[0]!.errorCode !== ErrorCode.GROUP_ID_NOT_FOUND) accepted(groups[0]!, `group ${id}`);
   }
   return offsetsOfGroup(cluster, nodeId, id);
 }

@@ -17,24 +17,25 @@ export function planReset(cluster: ClusterClient, request: ResetRequest): Promis
 
 async function planOnce(cluster: ClusterClient, { id, to, topics }: ResetRequest): Promise<ResetPlan> {
   const group = await findGroup(cluster, id);
+  const isRelative = to.kind === 'shift' || to.kind === 'group';
   const sourceId = to.kind === 'group' ? to.id : id;
   const { scope, isPartial } =
     topics === undefined ? await scopeOf(cluster, sourceId) : { scope: [], isPartial: false };
   // A partition that is left without an offset follows `auto.offset.reset`, which would skip the records of a replay.
-  const takesWholeTopics = scope.length > 0 && to.kind !== 'shift' && to.kind !== 'group';
+  const takesWholeTopics = scope.length > 0 && !isRelative;
   const choices = topics ?? (takesWholeTopics ? scope.map(({ topic }) => ({ topic })) : undefined);
   const names = (choices ?? scope).map(({ topic }) => topic);
   // The partitions and the ids must come from the same look-up, because a topic can be replaced at any time.
   const found = await agreedTopics(cluster, names, 0);
   const partitions = choices === undefined ? scope : partitionsOfChoices(found, choices);
   if (partitions.length === 0) {
-    const advice = to.kind === 'group' || to.kind === 'shift' ? '' : '; name the topics in which to set them';
+    const advice = isRelative ? '' : '; name the topics in which to set them';
     throw new AdminError('not-found', `group ${sourceId} has no offsets${advice}`);
   }
 
   // Fetch the offsets only now, so that the coordinator must know these topic ids. Those in `scope` may be of former topics.
-  const own = await agreedOffsets(cluster, id, found);
-  const source = sourceId === id ? own : await agreedOffsets(cluster, sourceId, found);
+  const own = await agreedOffsets(cluster, id, found, isRelative);
+  const source = sourceId === id ? own : await agreedOffsets(cluster, sourceId, found, isRelative);
   if (source.length < scope.length) {
     throw new AdminError('unavailable', `offsets of group ${sourceId} are being deleted`);
   }

@@ -109,6 +109,19 @@ test('a copy or a shift takes no commits from a coordinator that has not heard o
   }
 });
 
+test('a copy or a shift takes no commits whose removal is not replicated yet', async () => {
+  const cluster = clusterOf(20n, -1);
+  const ask = cluster.ask.bind(cluster);
+  const stalled = { groups: [{ errorCode: ErrorCode.NOT_COORDINATOR }] };
+  Object.assign(cluster, {
+    ask: (...[nodeId, api, body]: Parameters<typeof ask>) =>
+      'requireStable' in body ? stalled : ask(nodeId, api, body),
+  });
+  await rejects(planReset(cluster, { id: 'g', to: { kind: 'group', id: 'other' } }), { kind: 'unavailable' });
+  await rejects(planReset(cluster, { id: 'g', to: { kind: 'shift', by: 0 } }), { kind: 'unavailable' });
+  await planReset(cluster, { id: 'g', to: { kind: 'earliest' } });
+});
+
 /** Plans a reset of t, with one retry. The first look-up gets the first view, and so on; the last view stays. */
 async function plannedRows(views: [topicId: string, size: number][], ofCoordinator = views.at(-1)!): Promise<string[]> {
   const metadataOf = ([topicId, length]: [string, number]) => {
