@@ -3,6 +3,7 @@ import { sequenceAfter } from '../../protocol/record_batch.ts';
 import { produceRequest, produceResponse, type ProduceResponse } from '../../protocol/schema/00_produce.ts';
 import { initProducerIdRequest, initProducerIdResponse } from '../../protocol/schema/22_init_producer_id.ts';
 import { accepted, AdminError, rejectionOf } from '../admin_error.ts';
+import { agreedTopics } from '../agreed_topics.ts';
 import type { ClusterClient } from '../cluster_client.ts';
 import { checkedName, checkSameTopic, existingTopics, type TopicMetadata } from '../partitions.ts';
 import { OutgoingBatch, type OutgoingRecord, type ProducerIdentity } from './outgoing_batch.ts';
@@ -56,7 +57,11 @@ export class Producer implements Disposable {
 
   /** The producer has connections of its own. The caller disposes of it. */
   static async open(cluster: ClusterClient, name: string, options: ProducerOptions = {}): Promise<Producer> {
-    const topic = await findTopic(cluster, name, options.mayCreateTopic ?? false);
+    let topic = await findTopic(cluster, name, options.mayCreateTopic ?? false);
+    // A leader with old metadata and no follower in sync would acknowledge records for a topic that was replaced.
+    if (topic.partitions.some(({ isrNodes }) => isrNodes.length === 1)) {
+      topic = (await agreedTopics(cluster, [name], options.patienceMs ?? cluster.options.requestTimeoutMs))[0]!;
+    }
     const identity = await cluster.retrying(() => newIdentity(cluster), options.patienceMs);
     return new Producer(cluster.fork(), topic, identity, options);
   }

@@ -22,7 +22,9 @@ async function scripted(...answers: Answer[]) {
     fork: (): unknown => cluster,
     pause: (durationMs: number) => (nowMs += durationMs),
     versionsOf: () => null,
-    metadata: () => ({ topics: [{ name: 't', errorCode: 0, partitions: [{ partitionIndex: 0, leaderId: 1 }] }] }),
+    metadata: () => ({
+      topics: [{ name: 't', errorCode: 0, partitions: [{ partitionIndex: 0, leaderId: 1, isrNodes: [1, 2] }] }],
+    }),
     askAny: () => ({ errorCode: 0, producerId: ++producerId, producerEpoch: 0 }),
     ask(_node: number, _api: unknown, { topicData }: ProduceRequest) {
       const view = viewOf(topicData[0]!.partitionData[0]!.records!);
@@ -82,4 +84,23 @@ test('a throttle time delays the next request, but not the end', async () => {
   equal(nowMs(), 0);
   await sendOne();
   equal(nowMs(), 9000);
+});
+
+test('no producer begins on a former topic whose leader acknowledges alone', async () => {
+  const viewOfTopic = (topicId: string) => ({
+    brokers: [{ nodeId: 1 }, { nodeId: 2 }],
+    topics: [{ name: 't', errorCode: 0, topicId, partitions: [{ partitionIndex: 0, leaderId: 1, isrNodes: [1] }] }],
+  });
+  const cluster = {
+    options: {},
+    retrying: (work: () => unknown) => work(),
+    nameOf: String,
+    askAny: () => ({ errorCode: 0 }),
+    metadata: () => viewOfTopic('former'),
+    fork: () => ({ metadataAt: () => viewOfTopic('new'), pause() {}, [Symbol.dispose]() {} }),
+  };
+  await rejects(Producer.open(cluster as unknown as ClusterClient, 't'), {
+    kind: 'unavailable',
+    message: /another id/,
+  });
 });
