@@ -1,4 +1,4 @@
-import { assert } from '../base/assert.ts';
+import { assert, AssertionFailure } from '../base/assert.ts';
 import { STRING_BYTES_MAX, unsignedVarintBytes, type ByteReader, type ByteWriter } from '../base/bytes.ts';
 import { uuidText, writeUuid } from '../base/uuid.ts';
 import { shortened } from '../base/visible_text.ts';
@@ -150,8 +150,11 @@ function putUnknownTags(writer: ByteWriter, at: number, tags: readonly UnknownTa
   return writer.failed ? -1 : writer.position;
 }
 
+/** A message sets a field that its version lacks. That is a bug, unless a client has chosen the value. */
+export class FieldNotInVersion extends AssertionFailure {}
+
 function notInVersion(path: string, version: number): void {
-  assert(false, `${path} is set, but version ${version} does not have it`);
+  throw new FieldNotInVersion(`${path} is set, but version ${version} does not have it`);
 }
 
 function isNull(path: string, version: number): void {

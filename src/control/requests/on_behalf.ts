@@ -6,6 +6,7 @@ import { octetsOf } from '../../config/address.ts';
 import type { Kernels } from '../../port/kernels.ts';
 import { apiName, type ApiKey } from '../../protocol/api_keys.ts';
 import { codecOf } from '../../protocol/codec.ts';
+import { FieldNotInVersion } from '../../protocol/codec_runtime.ts';
 import { encodePrincipal } from '../../protocol/envelope_principal.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
 import { readResponseHeader, writeRequestHeader } from '../../protocol/headers.ts';
@@ -72,7 +73,13 @@ export function sendOnBehalf<Request extends Fields, Response extends Fields>(
       return encoded;
     });
     writeRequestHeader(writer, apiKey, version, CORRELATION_ID, client.clientId);
-    codecOf(api.request).encode(writer, version, body);
+    try {
+      codecOf(api.request).encode(writer, version, body);
+    } catch (error) {
+      // The client can ask for something that an older controller does not know.
+      if (error instanceof FieldNotInVersion && version < apiVersion) return answered(null, unsupported(apiKey));
+      throw error;
+    }
     // A text that was not UTF-8 has grown. Apache Kafka cannot repeat it in a response, and then sends none at all.
     if (longestBytes > STRING_BYTES_MAX) return answered(null, malformed('the request has a string that is too long'));
     peers.send(nodeId, ENVELOPE, envelopeOf(kernels, client, writer.written()), (outcome) => {

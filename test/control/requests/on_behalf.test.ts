@@ -74,6 +74,22 @@ test('only a complete response to the request in the envelope is passed on', () 
   assert.deepEqual(outcomes, [response, 'final', 'final', 'final', 'unsupported', 'rejected envelope']);
 });
 
+test("a request is unsupported if it sets a field that the controller's version lacks", () => {
+  const apiKey = ApiKey.AlterPartitionReassignments;
+  const served = new ServedVersions([{ apiKey, minVersion: 0, maxVersion: 0 }], 'node');
+  const outcomes: unknown[] = [];
+  const peers = {
+    open: (_node: number, opened: (outcome: ServedVersions) => void) => opened(served),
+    send: () => outcomes.push('sent'),
+  } as unknown as Peers;
+  for (const allowReplicationFactorChange of [false, true]) {
+    const body = { allowReplicationFactorChange, topics: [] };
+    const sending = { peers, nodeId: 1, api: Call.AlterPartitionReassignments, body };
+    sendOnBehalf(simKernels, { client: CLIENT, apiVersion: 1 }, sending, (_, why) => outcomes.push(why?.failure));
+  }
+  assert.deepEqual(outcomes, ['unsupported', 'sent']);
+});
+
 test('a request is not sent if a name has grown too long for the protocol', () => {
   const { envelope, outcomes } = forward(4, CLIENT.address, '\ufffd'.repeat(11_000));
   assert.deepEqual([envelope, outcomes], [undefined, ['final']]);
