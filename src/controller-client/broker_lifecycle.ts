@@ -32,6 +32,8 @@ interface AppliedMetadata {
   readonly isDecommissioning: () => boolean;
   /** Whether `metadata.version` has cordoned directories. If not, the controller may lack that field of a heartbeat. */
   readonly supportsCordons: () => boolean;
+  /** Whether `metadata.version` has directory ids. If not, the controller may lack the field for failed ones. */
+  readonly supportsDirectories: () => boolean;
   /** Whether this node is out of service, because it cannot store new metadata. */
   readonly isWithdrawn: () => boolean;
   /** Whether a broker is in a controlled shutdown. It may stop when the others have applied who leads its partitions. */
@@ -214,7 +216,7 @@ export class BrokerLifecycle {
         currentMetadataOffset: this.#reportedOffset,
         wantFence: !this.#isOpened || metadata.isWithdrawn(),
         wantShutDown: this.#isStopping,
-        offlineLogDirs: failed,
+        offlineLogDirs: metadata.supportsDirectories() ? failed : [],
         cordonedLogDirs: metadata.supportsCordons() ? cordoned : null,
       },
     };

@@ -24,6 +24,7 @@ class Broker {
   isAnyLeaving = false;
   isDecommissioning = false;
   supportsCordons = true;
+  supportsDirectories = true;
   /** Everything but the requests. */
   readonly told: BrokerEffect[] = [];
   readonly lifecycle: BrokerLifecycle;
@@ -57,6 +58,7 @@ class Broker {
         isAnyLeaving: () => this.isAnyLeaving,
         isDecommissioning: () => this.isDecommissioning,
         supportsCordons: () => this.supportsCordons,
+        supportsDirectories: () => this.supportsDirectories,
       },
     });
     this.step({ kind: 'tick' });
@@ -151,6 +153,14 @@ test('a heartbeat has no cordoned directories while the controller may be too ol
   broker.start();
   broker.wait();
   equal(broker.heartbeat!.cordonedLogDirs, null);
+});
+
+test('a heartbeat has no failed directories while the controller may be too old for them', () => {
+  const broker = new Broker();
+  broker.supportsDirectories = false;
+  broker.start();
+  broker.step({ kind: 'directory-failed', directory: topicId(7) });
+  deepEqual(broker.heartbeat!.offlineLogDirs, []);
 });
 
 test('the broker asks to be unfenced as soon as its logs are open and it has read its registration', () => {

@@ -203,6 +203,7 @@ export class MembershipWorld {
         isWithdrawn: () => false,
         isAnyLeaving: () => [...reader.image.cluster.brokers.values()].some((one) => one.isInControlledShutdown),
         supportsCordons: () => true,
+        supportsDirectories: () => true,
       },
     });
     const reports = new DirectoryReports(id, () => lifecycle.epoch);

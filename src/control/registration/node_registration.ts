@@ -227,6 +227,7 @@ export class NodeRegistration {
         registration: () => metadata.image.cluster.brokers.get(brokerId) ?? null,
         isDecommissioning: this.#options.isDecommissioning,
         supportsCordons: () => metadata.image.features.metadataVersion >= METADATA_VERSION_OF.cordonedLogDirectories,
+        supportsDirectories: () => metadata.image.features.metadataVersion >= METADATA_VERSION_OF.directoryAssignment,
         isWithdrawn: () => metadata.isWithdrawn,
         isAnyLeaving: () =>
           [...metadata.image.cluster.brokers.values()].some((one) => one.isInControlledShutdown && !one.isFenced),
