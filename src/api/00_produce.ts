@@ -89,7 +89,7 @@ export class ProduceHandler implements ApiHandler {
 
   /** Returns whether the next batches of this connection could overtake a rejected one if another shard received them. */
   awaitsRetry(origin: RequestOrigin, host: ApiHost): boolean {
-    return this.#shared.earlyBatches.concern(origin, host.nowMs);
+    return this.#shared.earlyBatches.mayHaveBatchOf(origin, host.nowMs);
   }
 
   /** Lets the requests that wait for a verification go on without it, for the stop of the node. */

@@ -50,7 +50,7 @@ export class EarlyBatches {
   }
 
   /** Returns whether a rejected batch of this connection may still be remembered. */
-  concern(origin: RequestOrigin, nowMs: number): boolean {
+  mayHaveBatchOf(origin: RequestOrigin, nowMs: number): boolean {
     return nowMs - (this.#lastRejectionMs.get(origin) ?? -Infinity) < KEPT_MS;
   }
 

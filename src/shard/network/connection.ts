@@ -411,7 +411,7 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
     return true;
   }
 
-  /** Drops all other queued requests. Call it only when no more can arrive. */
+  /** Drops all queued requests except Produce with acks=0. Call it only when no more can arrive. */
   keepOnlyRecordsWithoutAcks(): void {
     if (this.#hasOnlyRecordsWithoutAcks) return;
     this.#hasOnlyRecordsWithoutAcks = true;

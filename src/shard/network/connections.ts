@@ -283,6 +283,11 @@ export class Connections {
     if (untilMs - this.nowMs() <= LONG_THROTTLE_MS) this.#throttled.add(untilMs, connection.id);
   }
 
+  cancelThrottle(connection: Connection): void {
+    connection.throttledUntilMs = 0;
+    if (connection.isPausedFor(PAUSED_FOR_THROTTLE)) this.#endThrottle(connection);
+  }
+
   /** Ends all throttle times, because the quotas have changed. A client that still exceeds one is throttled again. */
   endAllThrottles(): void {
     for (const connection of this.#open.values()) this.cancelThrottle(connection);
@@ -480,11 +485,6 @@ export class Connections {
       // A longer throttle time may have replaced this one.
       if (connection !== undefined && connection.throttledUntilMs <= nowMs) this.#endThrottle(connection);
     }
-  }
-
-  cancelThrottle(connection: Connection): void {
-    connection.throttledUntilMs = 0;
-    if (connection.isPausedFor(PAUSED_FOR_THROTTLE)) this.#endThrottle(connection);
   }
 
   #endThrottle(connection: Connection): void {
