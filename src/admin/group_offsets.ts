@@ -72,9 +72,9 @@ export async function agreedOffsets(
   awaitsWrites: boolean,
 ): Promise<CommittedOffset[]> {
   const nodeId = await findCoordinator(cluster, 'group', id);
-  await checkAgreesOnIds(cluster, nodeId, topics);
+  const knownThere = await checkAgreesOnIds(cluster, nodeId, topics);
   const sizes = new Map(topics.map(({ name, partitions }) => [name, partitions.length]));
-  for (const { name, errorCode, partitions } of (await cluster.metadataAt(nodeId, [...sizes.keys()])).topics) {
+  for (const { name, errorCode, partitions } of knownThere) {
     if (errorCode !== ErrorCode.NONE || partitions.length === sizes.get(name!)) continue;
     throw new AdminError('unavailable', `topic ${name} has new partitions, and not all brokers know that yet`);
   }
@@ -119,7 +119,7 @@ export async function setOffsets(cluster: ClusterClient, { id, offsets }: GroupO
     committedMetadata: '',
   })).map((one) => ({ ...one, topicId: planned.get(one.name) ?? ZERO_UUID }));
   const names = new Map(topics.map(({ topicId, name }) => [topicId, name]));
-  // A topic can be replaced right after the check. Only a commit by id then misses the new one.
+  // A topic can be replaced right after the check. A commit by id then fails, but one by name reaches the new topic.
   const api = names.has(ZERO_UUID) ? COMMIT_BY_NAME : OFFSET_COMMIT;
   await changeAtCoordinator(cluster, 'group', id, async (nodeId) => {
     await checkSameTopicsAt(cluster, nodeId, planned);

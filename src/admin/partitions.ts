@@ -86,20 +86,21 @@ export async function checkSameTopicsAt(
 /**
  * Rejects as unavailable while a broker lacks one of these topics, or has another id for it. Requests for offsets have only names,
  * so a broker with old metadata would answer them for the former topic. Call this before such a request.
+ * Returns the topics as that broker knows them.
  */
 export async function checkAgreesOnIds(
   cluster: ClusterClient,
   nodeId: number,
   topics: MetadataResponse['topics'],
-): Promise<void> {
+): Promise<MetadataResponse['topics']> {
   const ids = new Map(topics.filter(hasId).map(({ name, topicId }) => [name!, topicId]));
-  if (ids.size === 0) return;
+  if (ids.size === 0) return [];
   const { topics: own } = await cluster.metadataAt(nodeId, [...ids.keys()]);
   // A coordinator returns the commits of a deleted topic until their removal is replicated.
   const other = own.find((one) =>
     hasId(one) ? one.topicId !== ids.get(one.name!) : one.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
   );
-  if (other === undefined) return;
+  if (other === undefined) return own;
   const why = `topic ${other.name} was created or deleted, and not all brokers know that yet`;
   throw new AdminError('unavailable', why, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
 }

@@ -8,7 +8,7 @@ import { ProduceDistribution } from './produce/produce_distribution.ts';
 import { completeProduce, noteOutcome, noteRecordErrors } from './produce/produce_outcomes.ts';
 import type { ProduceVerification } from './produce/produce_verification.ts';
 import { RejectionLog } from './produce/rejection_log.ts';
-import type { Request, RequestOrigin } from './request.ts';
+import type { Request } from './request.ts';
 
 /**
  * Produce (0), versions 3 to 13: batches of magic 2 only (KIP-98), topic ids from version 13 on (KIP-516).
@@ -85,11 +85,6 @@ export class ProduceHandler implements ApiHandler {
     const verification = this.#shared.verifications.get(request);
     if (verification === undefined) completeProduce(request, host);
     else verification.giveUp();
-  }
-
-  /** Returns whether the next batches of this connection could overtake a rejected one if another shard received them. */
-  awaitsRetry(origin: RequestOrigin, host: ApiHost): boolean {
-    return this.#shared.earlyBatches.mayHaveBatchOf(origin, host.nowMs);
   }
 
   /** Lets the requests that wait for a verification go on without it, for the stop of the node. */

@@ -29,6 +29,8 @@ export interface RequestOrigin {
   software?: ClientSoftware;
   /** Set by the handler of Produce while records wait for a log. The connection is then read further ahead. */
   awaitsLog?: boolean;
+  /** Until then, the connection must not move, because only this shard remembers its rejected batches. */
+  staysUntilMs?: number;
   /** Ignores what arrives from now on, and ends the connection after the requests that have arrived. */
   cut?(why: string): void;
   readonly isCut?: boolean;

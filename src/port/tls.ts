@@ -63,3 +63,6 @@ export interface TlsSession {
   /** Returns bytes that only the two ends of this connection know (RFC 9266), for proofs that nobody can relay. */
   channelBinding(): Uint8Array;
 }
+
+/** How often a listener looks at its stores, even if no client connects. */
+export const STORE_CHECK_MS = 10_000;

@@ -426,7 +426,6 @@ export class Shard implements ChannelHandler {
     return {
       wakeUnlessInTurn: this.#wakeUnlessInTurn,
       crowded: this.#runTurn,
-      awaitsRetry: (connection) => this.#requests.handlers.produce.awaitsRetry(connection, this.#requests),
       retire: (connection) => this.#requests.retire(connection),
       abandon: (connection) => {
         this.#dispatcher.forget(connection);

@@ -79,7 +79,7 @@ test('the timeout of a request starts when its log is open', (context) => {
 
 test('records with acks do not wait if their client has closed its side, or if the arena is full', (context) => {
   for (const hasClosed of [true, false]) {
-    const { socket, pass, errors } = opening(context);
+    const { shard, socket, pass, errors } = opening(context);
     socket.deliver(produceFrame(1, [0], 1));
     if (hasClosed) socket.events!.ended();
     else {
@@ -88,6 +88,7 @@ test('records with acks do not wait if their client has closed its side, or if t
     }
     pass(5);
     assert.deepEqual(errors(), [ErrorCode.NOT_LEADER_OR_FOLLOWER]);
+    shard.assertIdle();
   }
 });
 

@@ -22,7 +22,6 @@ interface Rejection {
  */
 export class EarlyBatches {
   readonly #producers = new Map<ProducerId, Map<string, Rejection>>();
-  readonly #lastRejectionMs = new WeakMap<RequestOrigin, number>();
   #keyCount = 0;
   #nextExpiryMs = 0;
   #nextEvictionMs = 0;
@@ -32,7 +31,7 @@ export class EarlyBatches {
     const { view, recordsStart } = walker;
     const producerId = producerIdAt(view, recordsStart + PRODUCER_ID_AT);
     if (producerId === -1) return;
-    if (origin !== undefined) this.#lastRejectionMs.set(origin, nowMs);
+    if (origin !== undefined) origin.staysUntilMs = nowMs + KEPT_MS;
     this.#expire(nowMs);
     const lacksFirst = baseSequenceOf(view, recordsStart) === 0;
     // Each change of a leader rejects many later batches. They must leave room for first ones.
@@ -47,11 +46,6 @@ export class EarlyBatches {
     } else if (earlier.lacksFirst && !lacksFirst) return;
     rejections.set(key, { atMs: nowMs, lacksFirst, lastSequence: lastSequenceOf(view, recordsStart) });
     this.#producers.set(producerId, rejections);
-  }
-
-  /** Returns whether a rejected batch of this connection may still be remembered. */
-  mayHaveBatchOf(origin: RequestOrigin, nowMs: number): boolean {
-    return nowMs - (this.#lastRejectionMs.get(origin) ?? -Infinity) < KEPT_MS;
   }
 
   /**

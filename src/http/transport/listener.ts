@@ -7,6 +7,7 @@ import { addressesOf, listenAddressOf, withoutMapping } from '../../platform/hos
 import { bindAtOnce } from '../../platform/network/bound_socket.ts';
 import { descriptorOf } from '../../platform/network/descriptors.ts';
 import type { ReloadingContext } from '../../platform/tls/reloading.ts';
+import { STORE_CHECK_MS } from '../../port/tls.ts';
 import { isError, messageOf } from '../../platform/thrown_values.ts';
 import type { Log } from '../../port/log.ts';
 import type { Connection, Connections } from './connections.ts';
@@ -14,7 +15,6 @@ import { exchange, refuse, type Application } from './exchange.ts';
 
 /** For the request line and all headers. A bearer token with hundreds of groups has 20 kB. */
 export const HEADER_BYTES_MAX = 32 * 1024;
-const STORE_CHECK_MS = 10_000;
 
 export interface ListenerOptions {
   readonly config: HttpConfig;

@@ -1,4 +1,5 @@
 import type { ListenerEvents } from '../../port/network.ts';
+import { STORE_CHECK_MS } from '../../port/tls.ts';
 import type { TlsContext } from '../tls/context.ts';
 import type { ReloadingContext } from '../tls/reloading.ts';
 import type { HandshakeQueue } from './handshake_queue.ts';
@@ -29,7 +30,7 @@ export class TlsAcceptor {
     this.events = events;
     events.expires?.(context.expiresMs);
     // The log tells of bad files and of expiry even if no client connects.
-    this.#timer = setInterval(() => this.context(), CHECK_INTERVAL_MS).unref();
+    this.#timer = setInterval(() => this.context(), STORE_CHECK_MS).unref();
   }
 
   /** Returns the newest context that is good. */
@@ -64,5 +65,3 @@ export class TlsAcceptor {
 }
 
 type AcceptorEvents = Pick<ListenerEvents, 'expires' | 'hasRoom'>;
-
-const CHECK_INTERVAL_MS = 10_000;

@@ -32,6 +32,7 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
   session: Session;
   software = UNKNOWN_SOFTWARE;
   awaitsLog = false;
+  staysUntilMs = -Infinity;
   /** Set by `Logins` if the listener has SASL. */
   login: ServerLogin | null = null;
   readonly socket: Socket;

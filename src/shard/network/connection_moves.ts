@@ -19,8 +19,6 @@ export interface ConnectionMovesOptions {
   readonly connections: Connections;
   readonly counts: CounterSums;
   readonly ask: ThreadCalls['ask'];
-  /** Whether this shard remembers a rejected batch of the connection. Another shard would let the next one overtake it. */
-  readonly awaitsRetry: (connection: Connection) => boolean;
 }
 
 /**
@@ -60,7 +58,8 @@ export class ConnectionMoves {
     // Each move makes the next one rarer. Otherwise a client that keeps changing its partitions would keep moving.
     connection.writesBeforeMove = this.#options.network.writesPerHandOver * WRITES_FACTOR ** connection.moves;
     if (majority.writes < connection.writesBeforeMove || !connection.mayMove || this.#isStopping) return;
-    if (majority.isClear && !this.#options.awaitsRetry(connection)) this.#handOver(connection, majority.shard);
+    const mustStay = this.#options.connections.nowMs() < connection.staysUntilMs;
+    if (majority.isClear && !mustStay) this.#handOver(connection, majority.shard);
     else majority.restart();
   }
 

@@ -222,7 +222,7 @@ export class Connections {
 
   /** Stops reading if enough frames are queued. Behind a paused request one is enough, because it may wait for seconds. */
   limitQueue(connection: Connection): void {
-    // If this wait is in vain, unread records are lost. The client keeps its debt, so a later request pauses for it.
+    // Keep reading: if the wait fails, unread records with acks=0 are lost. A later request pauses for the client's debt.
     if (connection.awaitsLog && !connection.awaitsLogWithAcks) this.cancelThrottle(connection);
     // The producer may close meanwhile. With acks, that must end the wait. Without, the next response would cause a reset,
     // which destroys unread bytes.
@@ -302,7 +302,7 @@ export class Connections {
 
   /** Called when the client has closed its side. The connection closes when its requests are answered. */
   ended(connection: Connection): void {
-    // This client has timed out, and repeats its queued records elsewhere. So its end counts as a reset.
+    // This client has given up, and repeats its queued records elsewhere. So its end counts as a reset.
     if (connection.awaitsLogWithAcks && !connection.isSevered) return connection.socket.destroy();
     connection.closesWhenSent = true;
     this.#host.stopWaiting(connection);

@@ -51,8 +51,6 @@ export interface NetworkHost {
   readonly crowded: () => void;
   /** Removes the connection's oldest request, whose response was sent. */
   readonly retire: (connection: Connection) => void;
-  /** See `ProduceHandler.awaitsRetry`. */
-  readonly awaitsRetry: (connection: Connection) => boolean;
   /** Abandons the requests of a closed connection. */
   readonly abandon: (connection: Connection) => void;
   /** Ends the wait of the connection's fetch, if nothing more can be heard from its client. */
@@ -100,8 +98,7 @@ export function buildNetwork(options: NetworkOptions, host: NetworkHost): ShardN
     enter: (listener, socket, claim) => connections.add(listener, socket, claim),
   });
   const counts = new CounterSums(shared.counters);
-  const { awaitsRetry } = host;
-  const moves = new ConnectionMoves({ thread, shards: config.shards, network, connections, counts, ask, awaitsRetry });
+  const moves = new ConnectionMoves({ thread, shards: config.shards, network, connections, counts, ask });
   const responses = new Responses(buffers, memory.stop, {
     get sentFileBytesMin() {
       return network.sentFileBytesMin;

@@ -64,6 +64,7 @@ export async function consume(
 ): Promise<number> {
   const stream = streams.output();
   const format = formatterOf(options, stream.isTTY === true);
+  const bounds = boundsOf(options);
   const topics = await agreedTopics(cluster, options.topics, options.timeout);
   const interruption = session.interruption();
   const printer = new RecordPrinter(stream, format, options.count ?? Infinity, interruption, periodOf(options));
@@ -73,7 +74,7 @@ export async function consume(
     printer,
     interruption,
     tell,
-    ...boundsOf(options),
+    ...bounds,
     topics,
     signal: printer.ended,
     readsUncommitted: options.uncommitted === true,
