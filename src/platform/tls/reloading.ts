@@ -3,8 +3,12 @@ import type { Log } from '../../port/log.ts';
 import { withTrustOf, type TlsSettings } from '../../port/tls.ts';
 import { chainOf, isValidNow, pinOf, servesOnly } from './chains.ts';
 import { TlsContext } from './context.ts';
+import { SharedTrust, type TrustReading } from './shared_trust.ts';
 import { stampOf } from './stores.ts';
 import { subjectOf } from './subject.ts';
+
+/** Made when the thread first needs the file of a trust store. */
+let sharedTrust: SharedTrust | undefined;
 
 /** The contexts of one thread. Settings with the same content share one, so that their stores are read once. */
 export class TlsContexts {
@@ -49,7 +53,9 @@ function contentOf(settings: TlsSettings): string {
 export class ReloadingContext {
   readonly #settings: TlsSettings;
   readonly #log: Log | null;
+  readonly #trustPath: string | null;
   #context: TlsContext | null = null;
+  #triedReading: TrustReading | null = null;
   #problem: string | null = null;
   #stamp: string | null = null;
   #retryAtMs = Infinity;
@@ -59,6 +65,8 @@ export class ReloadingContext {
   constructor(settings: TlsSettings, log: Log | null) {
     this.#settings = settings;
     this.#log = log;
+    this.#trustPath = settings.trust !== null && 'path' in settings.trust ? settings.trust.path : null;
+    if (this.#trustPath !== null) sharedTrust ??= new SharedTrust();
   }
 
   /** Returns the newest good context, or why there has never been one. */
@@ -68,6 +76,7 @@ export class ReloadingContext {
     if (stamp !== this.#stamp || Date.now() >= this.#retryAtMs) this.#load();
     this.#stamp = stamp;
     if (this.#context === null) return this.#problem!;
+    if (this.#problem !== null) this.#takeNewestTrust(this.#context);
     if (Date.now() >= this.#warnAtMs) this.#warnOfExpiry(this.#context);
     return this.#context;
   }
@@ -89,14 +98,14 @@ export class ReloadingContext {
     if (contentOf(settings) === contentOf(this.#settings)) return this;
     const mixed = new ReloadingContext(settings, this.#log);
     // The key store may be damaged by now.
-    const loaded = TlsContext.load(settings, this.#context?.keys);
+    const loaded = mixed.#read(this.#context?.keys);
     if (typeof loaded !== 'string') mixed.#context = loaded;
     return mixed;
   }
 
   #load(): void {
     const old = this.#context;
-    const loaded = TlsContext.load(this.#settings);
+    const loaded = this.#read();
     const problem = typeof loaded === 'string' ? loaded : old && validityProblem(loaded, old);
     if (problem !== null && problem !== this.#problem && old !== null) {
       this.#log?.error('refused changed TLS certificates; the old ones stay in use', { why: problem });
@@ -104,7 +113,9 @@ export class ReloadingContext {
     this.#problem = problem;
     // A file can become readable, and a certificate valid, without a new stamp.
     this.#retryAtMs = problem === null ? Infinity : Date.now() + RETRY_MS;
-    if (typeof loaded === 'string' || problem !== null) return this.#loadOnlyTrust();
+    // A refused key store must not keep an authority trusted that was removed from the trust store.
+    if (typeof loaded === 'string' && old !== null) this.#read(old.keys);
+    if (typeof loaded === 'string' || problem !== null) return;
     this.#context = loaded;
     this.#warnAtMs = 0;
     if (loaded.lacksServerUsage) this.#log?.error(CONNECTS_ONLY, { subject: subjectOf(loaded.keys[0]!.chain[0]!.raw) });
@@ -112,12 +123,25 @@ export class ReloadingContext {
     if (old !== null) this.#log?.info('loaded changed TLS certificates', { validUntil });
   }
 
-  /** A refused key store must not keep an authority trusted that was removed from the trust store. */
-  #loadOnlyTrust(): void {
-    const old = this.#context;
-    if (old === null) return;
-    const loaded = TlsContext.load(this.#settings, old.keys);
-    if (typeof loaded === 'string' || loaded.trusted?.join() === old.trusted?.join()) return;
+  /** Works like `TlsContext.load`, and tells all threads what the trust store holds. */
+  #read(keptKeys?: TlsContext['keys']): TlsContext | string {
+    const atNs = process.hrtime.bigint();
+    const loaded = TlsContext.load(this.#settings, keptKeys);
+    if (typeof loaded !== 'string' && this.#trustPath !== null) {
+      sharedTrust!.publish({ path: this.#trustPath, atNs, pemCertificates: loaded.trusted!.join('') });
+    }
+    return loaded;
+  }
+
+  /** Combines the keys in use with the last good content of the trust store. */
+  #takeNewestTrust(old: TlsContext): void {
+    const reading = this.#trustPath === null ? null : sharedTrust!.newest(this.#trustPath);
+    if (reading === null || reading === this.#triedReading) return;
+    this.#triedReading = reading;
+    const { pemCertificates } = reading;
+    if (pemCertificates === old.trusted!.join('')) return;
+    const loaded = TlsContext.load({ ...this.#settings, trust: { pemCertificates } }, old.keys);
+    if (typeof loaded === 'string') return;
     this.#context = loaded;
     this.#log?.info('loaded a changed trust store');
   }

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { Worker } from 'node:worker_threads';
 import { HandshakeQueue } from '../../../src/platform/network/handshake_queue.ts';
 import { TlsAcceptor } from '../../../src/platform/network/tls_acceptor.ts';
 import { createAuthority, issueCertificate } from '../../../src/platform/tls/certificates.ts';
@@ -27,6 +29,19 @@ test('an authority can be removed from the trust store while the key store is re
   const after = reloading.current() as TlsContext;
   assert.deepEqual([before.trusted!.length, after.trusted!.length], [2, 1]);
   assert.equal(after.keys, before.keys);
+});
+
+test('a thread that finds a trust store damaged takes what another thread has read last', async (t) => {
+  const path = fileWith(t, Buffer.concat(['root.pem', 'middle.pem'].map(fixture)));
+  const trusting = settings({ trust: { path, type: 'PEM', password: null } });
+  const reloading = new ReloadingContext(trusting, null);
+  assert.equal((reloading.current() as TlsContext).trusted!.length, 2);
+  writeFileSync(path, fixture('middle.pem'));
+  const program = `import(${JSON.stringify(import.meta.resolve('../../../src/platform/tls/reloading.ts'))})
+    .then(({ ReloadingContext }) => new ReloadingContext(${JSON.stringify(trusting)}, null).current())`;
+  await once(new Worker(program, { eval: true }), 'exit');
+  writeFileSync(path, 'damaged');
+  assert.equal((reloading.current() as TlsContext).trusted!.length, 1);
 });
 
 test('a listener follows its former trust store while changed settings are refused', (t) => {
