@@ -44,6 +44,7 @@ export const planResponse = message('PlanCompactionResponse', {
       {
         directory: string(),
         segments: array({ baseOffset: int64(), nextOffset: int64(), bytes: int64() }),
+        logStartOffset: int64(),
         firstDirtyOffset: int64(),
         endOffset: int64(),
         transactionIndexes: array({ baseOffset: int64(), entries: int32(), crc: int64() }),

@@ -221,16 +221,16 @@ export class LogCleaner {
 
   #done({ plan, logDirectory, beganMs }: Run, result: CompactionResult): void {
     const { log, clock, counters } = this.#options;
-    const { bytesBefore, bytesAfter, recordsRemoved, keylessRemoved, cleanedTo } = result;
+    const { bytesBefore, bytesAfter, recordsRemoved, keylessRemoved, comparedFrom, cleanedTo } = result;
     counters.add(counter.logsCompacted, 1);
     counters.add(counter.bytesCompacted, bytesBefore);
     this.#changed.add(logDirectory);
-    const isWhole = cleanedTo > plan.firstDirtyOffset;
+    const isWhole = cleanedTo > comparedFrom;
     // The files of the old segments are deleted meanwhile.
     if (!isWhole) this.#wait();
     log.info(isWhole ? 'a log was compacted' : 'a part of a log was compacted, because the disk has little space', {
       directory: plan.directory,
-      fromOffset: plan.firstDirtyOffset,
+      fromOffset: comparedFrom,
       toOffset: cleanedTo,
       bytesBefore,
       bytesAfter,

@@ -56,12 +56,16 @@ export class BatchFilter {
   /** The new batch after 'changed'. Valid until the next call. */
   readonly output: ByteWriter;
   damage = '';
+  /** The first offset of a batch whose tombstones got a horizon although their keys were not scanned, or Infinity. */
+  uncomparedFrom = Infinity;
   /** Aborted transactions that still have batches, in the order of their markers. */
   readonly aborted: AbortedTransaction[] = [];
   readonly #kernels: Kernels;
   readonly #codecs: Codecs;
   readonly #choice: RecordChoice;
   readonly #transactions: TransactionFates;
+  readonly #logStartOffset: number;
+  readonly #firstDirtyOffset: number;
   readonly #lastProducerBatches = new Map<ProducerId, LastProducerBatch>();
   readonly #findLastExpired: (isMarker: boolean) => number;
   #lastExpired: number | null = null;
@@ -87,13 +91,15 @@ export class BatchFilter {
     codecs: Codecs,
     choice: RecordChoice,
     transactions: TransactionFates,
-    { lastProducerBatches, latestLeaderEpoch, unpacking }: CompactionPlan,
+    { logStartOffset, firstDirtyOffset, lastProducerBatches, latestLeaderEpoch, unpacking }: CompactionPlan,
     findLastExpired: (isMarker: boolean) => number,
   ) {
     this.#kernels = kernels;
     this.#codecs = codecs;
     this.#choice = choice;
     this.#transactions = transactions;
+    this.#logStartOffset = logStartOffset;
+    this.#firstDirtyOffset = firstDirtyOffset;
     for (const last of lastProducerBatches) this.#lastProducerBatches.set(last.producerId, last);
     this.#findLastExpired = findLastExpired;
     // A copy of the log must learn of epoch 0, or it cannot tell that a replica has another epoch there. While 0 is the only
@@ -137,6 +143,7 @@ export class BatchFilter {
     if (left === 0) return this.#empty(view, at);
     const getsHorizon = this.#getsHorizon(view, at, isMarker);
     if (left === this.#count && !getsHorizon) return 'same';
+    if (getsHorizon && !isMarker) this.#checkCompared(baseOffsetOf(view, at), lastOffsetOf(view, at));
     const { nowMs, deleteRetentionMs } = this.#choice;
     this.#rewrite(bytes, view, at, left, getsHorizon ? Math.min(nowMs + deleteRetentionMs, TIME_MAX) : NO_TIMESTAMP);
     return 'changed';
@@ -160,6 +167,11 @@ export class BatchFilter {
     writeInt64(output.view, BASE_TIMESTAMP_AT, 0);
     this.#finish(left);
     return 'changed';
+  }
+
+  #checkCompared(baseOffset: number, lastOffset: number): void {
+    if (lastOffset < this.#logStartOffset || lastOffset >= this.#firstDirtyOffset) return;
+    this.uncomparedFrom = Math.min(this.uncomparedFrom, Math.max(baseOffset, this.#logStartOffset));
   }
 
   #damaged(why: string): 'damaged' {

@@ -10,6 +10,7 @@ export interface CompactionPlan {
   readonly directory: string;
   /** The segments that may be compacted, from the first one of the log on. See `findCleanable`. */
   readonly segments: readonly SourceSegment[];
+  readonly logStartOffset: number;
   readonly firstDirtyOffset: number;
   /** Base offset of the segment behind the last one of `segments`. */
   readonly endOffset: number;
@@ -60,6 +61,7 @@ export function planCompaction(
   return {
     directory: log.directory,
     segments,
+    logStartOffset: log.logStartOffset,
     firstDirtyOffset,
     endOffset,
     transactionIndexes,

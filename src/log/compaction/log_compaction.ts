@@ -58,8 +58,10 @@ export interface CompactionResult {
    * To be replaced in this order. Otherwise a removed tombstone could be gone before the older values of its key.
    */
   readonly replaced: readonly Replacement[];
+  /** Where the scan of keys began: at the plan's `firstDirtyOffset`, or below it. */
+  readonly comparedFrom: number;
   /**
-   * The log is compacted up to this offset once all segments are replaced. It is `firstDirtyOffset` if the disk has too
+   * The log is compacted up to this offset once all segments are replaced. It is `comparedFrom` if the disk has too
    * little space for all of them. Only the first ones are then replaced, and another run must follow.
    */
   readonly cleanedTo: number;
@@ -89,14 +91,21 @@ export interface CompactionPorts {
  *
  * Nothing of the log itself changes. An interrupted run leaves only `.cleaned` files, which the next run or the next
  * opening of the log deletes. Blocks.
+ *
+ * A tombstone gets its delete horizon only in a run that removes the older values of its key. If the clean part has one
+ * without a horizon, the run begins again from there: the files may come from a backup and be older than the checkpoint.
  */
 export function compactLog(compaction: LogCompaction, ports: CompactionPorts): CompactionResult {
   const run = new CompactionRun(compaction, ports);
   const failure = run.run() ?? run.syncNames();
+  if (failure === null && run.uncomparedFrom < Infinity) {
+    return compactLog({ ...compaction, firstDirtyOffset: run.uncomparedFrom }, ports);
+  }
   if (failure !== null) removeAllCleaned(ports.disk, compaction.directory);
   return {
     failure: failure === null ? null : failure.facts,
     replaced: failure === null ? run.replaced : [],
+    comparedFrom: compaction.firstDirtyOffset,
     cleanedTo: failure === null ? run.cleanedTo : compaction.firstDirtyOffset,
     bytesBefore: run.bytesBefore,
     bytesAfter: run.bytesAfter,
@@ -109,6 +118,8 @@ export function compactLog(compaction: LogCompaction, ports: CompactionPorts): C
 class CompactionRun {
   readonly replaced: Replacement[] = [];
   cleanedTo: number;
+  /** See `BatchFilter`. The new segments must not be used unless it is Infinity. */
+  uncomparedFrom = Infinity;
   bytesBefore = 0;
   bytesAfter = 0;
   recordsRemoved = 0;
@@ -170,6 +181,8 @@ class CompactionRun {
       this.keylessRemoved = choice.keylessRemoved;
       this.deletionsKept = choice.deletionsKept;
       if (isChanged instanceof LogFailure) return isChanged;
+      this.uncomparedFrom = filter.uncomparedFrom;
+      if (this.uncomparedFrom < Infinity) return null;
       if (!isChanged) continue;
       this.replaced.push({ old: group.map(({ baseOffset }) => baseOffset) });
     }

@@ -1,0 +1,35 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { LogMachine, readAll } from '../log_machine.ts';
+import { append, compact, decodeBatches, encodeModelBatch, plainBatch, planAll } from './compaction_machine.ts';
+
+for (const [memory, keyBytesMax] of [
+  ['all keys', 4096],
+  ['one key', 40],
+] as const) {
+  test(`deleted keys stay deleted if the files are less compacted than the checkpoint says, with memory for ${memory}`, () => {
+    const machine = new LogMachine(1);
+    const log = machine.open({ gapsAllowed: true });
+    const put = (keys: string[], value: string | null): void => {
+      const baseOffset = log.logEndOffset;
+      const records = keys.map((key, index) => ({ offset: baseOffset + index, key, value, timestamp: 1000 }));
+      const lastOffset = records.at(-1)!.offset;
+      append(machine, log, [encodeModelBatch({ ...plainBatch, baseOffset, lastOffset, records })]);
+      assert.equal(log.roll(), null);
+    };
+    put(['a', 'b', 'c', 'kept'], 'old');
+    put(['a', 'b'], null);
+    put(['c'], null);
+    let cleanedTo = log.logEndOffset;
+    for (let run = 1; run <= 6; run++) {
+      put(['last'], 'new');
+      ({ cleanedTo } = compact(machine, log, planAll(machine, log, cleanedTo, { keyBytesMax })!, run * 10_000));
+    }
+    const records = decodeBatches(readAll(machine, machine.reader(), 0)).flatMap((batch) => batch.records);
+    assert.deepEqual(
+      records.map(({ key }) => key),
+      ['kept', 'last'],
+    );
+    assert.equal(cleanedTo, log.logEndOffset);
+  });
+}
