@@ -41,6 +41,7 @@ interface AppliedMetadata {
 }
 
 export interface RegisteredProcess {
+  readonly logDirectories: readonly Uuid[];
   readonly epoch: number;
   readonly incarnationId: Uuid;
   readonly isFenced: boolean;
@@ -107,6 +108,8 @@ export class BrokerLifecycle {
   #hasRegistered = false;
   #isOpened = false;
   #isFenced = true;
+  /** Whether the next request may add the directories to the registration. Heartbeats must go on if that is rejected. */
+  #mayAmend = false;
   /** What the last heartbeat contained. */
   #reportedOffset = -1;
   #reportedDirectories: readonly Uuid[] = [];
@@ -198,6 +201,13 @@ export class BrokerLifecycle {
     return this.#epoch >= 0 && !this.#isFenced && metadata.offset() > this.#reportedOffset && metadata.isAnyLeaving();
   }
 
+  /** Whether the broker has registered before `metadata.version` had directory ids. */
+  #lacksDirectories(): boolean {
+    const { metadata } = this.#options;
+    const present = metadata.registration();
+    return metadata.supportsDirectories() && present?.epoch === this.#epoch && present.logDirectories.length === 0;
+  }
+
   #request(): ControllerRequest {
     const { registration, metadata } = this.#options;
     const failed = [...this.#failedDirectories.keys()];
@@ -205,6 +215,9 @@ export class BrokerLifecycle {
       const logDirs = registration.logDirs.filter((id) => !failed.includes(id));
       return { apiKey: ApiKey.BrokerRegistration, body: { ...registration, logDirs } };
     }
+    const amends = this.#mayAmend && this.#lacksDirectories() && !this.#isStopping;
+    this.#mayAmend = false;
+    if (amends) return { apiKey: ApiKey.BrokerRegistration, body: registration };
     this.#reportedOffset = metadata.offset();
     this.#reportedDirectories = failed;
     const cordoned = metadata.isDecommissioning() ? registration.logDirs : [];
@@ -288,6 +301,7 @@ export class BrokerLifecycle {
     }
     if (errorCode !== ErrorCode.NONE) return this.#exchange.repeat(nowMs);
     this.#directoriesReported();
+    this.#mayAmend = true;
     if (this.#isStopping) {
       this.#silenceEndMs = nowMs + SILENCE_MS_MAX;
       this.#isReleased = shouldShutDown;

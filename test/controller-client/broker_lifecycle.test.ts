@@ -14,7 +14,13 @@ import { topicId } from '../metadata/metadata_fixture.ts';
 const SELF = topicId(1);
 const healthy = { isCaughtUp: true, isFenced: false };
 const fenced = { isCaughtUp: true, isFenced: true };
-const registered: RegisteredProcess = { epoch: 20, incarnationId: SELF, isFenced: false, endpoints: [] };
+const registered: RegisteredProcess = {
+  epoch: 20,
+  incarnationId: SELF,
+  isFenced: false,
+  endpoints: [],
+  logDirectories: [topicId(7), topicId(8)],
+};
 
 /** A broker whose controller is the test. */
 class Broker {
@@ -163,6 +169,28 @@ test('a heartbeat has no failed directories while the controller may be too old 
   deepEqual(broker.heartbeat!.offlineLogDirs, []);
 });
 
+test('the broker registers its directories once the cluster can store them, between heartbeats', () => {
+  const broker = new Broker();
+  broker.supportsDirectories = false;
+  broker.start();
+  broker.registration = { ...registered, logDirectories: [] };
+  const exchange = (errorCode: ErrorCode = ErrorCode.NONE): string => {
+    if (broker.asked === null) broker.wait();
+    const isHeartbeat = broker.heartbeat !== null;
+    if (isHeartbeat) broker.answerHeartbeat(healthy);
+    else broker.answerRegistration(errorCode, 20);
+    return isHeartbeat ? 'heartbeat' : 'registration';
+  };
+  equal(exchange(), 'heartbeat');
+  broker.supportsDirectories = true;
+  deepEqual(
+    [exchange(ErrorCode.INVALID_REGISTRATION), exchange(), exchange()],
+    ['registration', 'heartbeat', 'registration'],
+  );
+  broker.registration = registered;
+  deepEqual([exchange(), exchange()], ['heartbeat', 'heartbeat']);
+});
+
 test('the broker asks to be unfenced as soon as its logs are open and it has read its registration', () => {
   const broker = new Broker();
   broker.answerRegistration(ErrorCode.NONE, 20);
@@ -185,7 +213,7 @@ test('a used id is tried again until the time-out, and then both processes are n
   const broker = new Broker();
   const startMs = broker.nowMs;
   const endpoints = [{ host: 'there', port: 9093 }];
-  broker.registration = { epoch: 7, incarnationId: topicId(2), isFenced: false, endpoints };
+  broker.registration = { ...registered, epoch: 7, incarnationId: topicId(2), isFenced: false, endpoints };
   while (broker.asked !== null) {
     broker.answerRegistration(ErrorCode.DUPLICATE_BROKER_REGISTRATION);
     broker.wait();
