@@ -98,9 +98,8 @@ export class GroupRegistry {
   }
 
   #restore(group: Group): void {
-    // A client may have created a classic group of this id, which needs no record. It gives way to the records of another type.
+    // A client may have created a classic group of this id, which needs no record. It must go, or it would repeat generations.
     const created = this.#groups.get(group.id);
-    if (created !== undefined && group.type === 'classic') return this.#release(group);
     if (created?.type === 'classic') this.#displace(created);
     created?.release();
     if (this.#leaving.get(group.id) === group) this.#leaving.delete(group.id);
