@@ -15,6 +15,7 @@ import {
 } from './index_entries.ts';
 import { relativeOffsetLimit } from './log_config.ts';
 import { RECORDS_AT } from '../protocol/record_batch.ts';
+import type { LogConfig } from './log_config.ts';
 import { segmentPath } from './segment_names.ts';
 
 /**
@@ -130,14 +131,14 @@ const entriesBytesMin = 16 * timeEntryBytes;
 
 /**
  * Returns whether the offset index of the last segment ends with unused space. Apache Kafka reserves
- * `segment.index.bytes` for it and gives back the rest when it closes the segment. Millrace reserves nothing. A loss of
- * power can also replace entries by zeros, but then the index is not larger than the log needs.
+ * `segment.index.bytes` for both indexes and gives back the rest when it closes the segment. Millrace reserves nothing, but a loss of
+ * power can replace its entries by zeros, and take their batches too.
  */
 export function hasReservedIndex(
   disk: Disk,
   directory: string,
   baseOffset: number,
-  indexIntervalBytes: number,
+  { indexIntervalBytes, segmentBytes }: LogConfig,
 ): boolean | DiskError {
   const file = disk.open(segmentPath(directory, baseOffset, '.index'), 'read');
   if (file instanceof DiskError) return file.code === 'ENOENT' ? false : file;
@@ -148,12 +149,23 @@ export function hasReservedIndex(
   if (size instanceof DiskError) return size;
   if (read instanceof DiskError) return read;
   if (read < end.length || end.some((byte) => byte !== 0)) return false;
-  const log = disk.open(segmentPath(directory, baseOffset, '.log'), 'read');
-  if (log instanceof DiskError) return log;
-  const logBytes = log.size();
-  log.close();
+  const isTooLargeFor = (bytes: number): boolean =>
+    size / offsetEntryBytes > 1 + bytes / Math.max(indexIntervalBytes, RECORDS_AT);
+  const logBytes = sizeOfFile(disk, segmentPath(directory, baseOffset, '.log'));
   if (logBytes instanceof DiskError) return logBytes;
-  return size / offsetEntryBytes > 1 + logBytes / Math.max(indexIntervalBytes, RECORDS_AT);
+  if (!isTooLargeFor(logBytes)) return false;
+  if (isTooLargeFor(segmentBytes)) return true;
+  const timeBytes = sizeOfFile(disk, segmentPath(directory, baseOffset, '.timeindex'));
+  if (timeBytes instanceof DiskError) return timeBytes.code === 'ENOENT' ? false : timeBytes;
+  return Math.abs(timeBytes - size) < timeEntryBytes;
+}
+
+function sizeOfFile(disk: Disk, path: string): number | DiskError {
+  const file = disk.open(path, 'read');
+  if (file instanceof DiskError) return file;
+  const size = file.size();
+  file.close();
+  return size;
 }
 
 const UNUSED_BYTES_MIN = 8 * offsetEntryBytes;

@@ -125,8 +125,7 @@ export class SegmentGaps {
     const { disk, directory, recoveryPoint, cleanShutdown, config } = this.#options;
     const isOurs = !cleanShutdown && this.#names.includes(onlyMillraceName);
     const isPossible =
-      !isOurs &&
-      (cleanShutdown || recoveryPoint === 0 || hasReservedIndex(disk, directory, lastBase, config.indexIntervalBytes));
+      !isOurs && (cleanShutdown || recoveryPoint === 0 || hasReservedIndex(disk, directory, lastBase, config));
     if (isPossible instanceof DiskError) return LogFailure.ofDisk(isPossible);
     this.hasUnproven ||= isPossible;
     return isPossible;
