@@ -226,6 +226,7 @@ export function finish(
   }
   // A process may still be paused.
   world.runFor(PAUSE_MS_MAX);
+  makeSpace(nodes.all.filter(({ log }) => log.has('warn', 'they must first set records aside')));
   // Directories that have failed are used again only after a restart.
   const damaged = nodes.all.filter(({ disk }) => disk.faults.struck.error > 0);
   const found = [...restart(world, nodes, damaged, truth), ...workload.finish()];
@@ -240,10 +241,14 @@ export function finish(
   return compareReplicas(world, nodes, truth);
 }
 
+/** A follower that must set records aside waits for space, and asks the operator for it. */
+function makeSpace(nodes: ClusterNodes['all']): void {
+  for (const { disk } of nodes) disk.options = { ...disk.options, reportedBytes: Infinity };
+}
+
 /** Waits until all replicas are in sync, and their logs are equal. */
 function compareReplicas(world: World, nodes: ClusterNodes, truth: MetadataTruth): Finding[] {
-  // A follower that must set records aside waits for space, and asks the operator for it.
-  for (const { disk } of nodes.all) disk.options = { ...disk.options, reportedBytes: Infinity };
+  makeSpace(nodes.all);
   if (!world.runUntil(() => areInSync(truth), RECOVERY_MS)) {
     return [{ rule: 'I17 replicas do not catch up', detail: describeLaggards(truth) }];
   }
