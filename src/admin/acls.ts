@@ -38,7 +38,9 @@ export async function createAcls(cluster: ClusterClient, acls: Acl[]): Promise<{
       throw new AdminError('invalid', `the principal "${principal}" must have a type and a name, such as User:alice`);
     }
   }
-  const all = acls.map(codesOf).map((codes) => ({ ...codes, resourcePatternType: codes.patternType }));
+  // A long list takes several requests. Denials come first, so that no permission is in force before its exceptions.
+  const { deny = [], allow = [] } = Object.groupBy(acls, ({ permission }) => permission);
+  const all = [...deny, ...allow].map(codesOf).map((codes) => ({ ...codes, resourcePatternType: codes.patternType }));
   let created = 0;
   for (const creations of batchesOf(all)) {
     const { results } = await cluster.askAny(CREATE_ACLS, { creations });

@@ -1,6 +1,9 @@
-import { notEqual, ok } from 'node:assert/strict';
+import { deepEqual, notEqual, ok, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
-import { aclKey } from '../../src/admin/acls.ts';
+import { aclKey, createAcls } from '../../src/admin/acls.ts';
+import type { ClusterClient } from '../../src/admin/cluster_client.ts';
+import { ErrorCode } from '../../src/protocol/errors.ts';
+import type { CreateAclsRequest } from '../../src/protocol/schema/30_create_acls.ts';
 
 const REST = { resourceType: 'group', pattern: 'literal', permission: 'allow', operation: 'read' } as const;
 const keyOf = (principal: string, resourceName: string, host = '*'): string =>
@@ -14,4 +17,20 @@ test('ACLs whose names contain the separator have different keys', () => {
   notEqual(keyOf('User:a\0group\0b', 'c'), keyOf('User:a', 'b\0group\0c'));
   const middle = '\0literal\0allow\0read\0';
   notEqual(keyOf('User:a', `b${middle}c`, 'd'), keyOf('User:a', 'b', `c${middle}d`));
+});
+
+test('a creation that stops halfway leaves no permission without its denial', async () => {
+  const created: string[] = [];
+  const cluster = {
+    askAny(_api: unknown, { creations }: CreateAclsRequest) {
+      const errorCode = created.length === 0 ? ErrorCode.NONE : ErrorCode.POLICY_VIOLATION;
+      if (errorCode === ErrorCode.NONE) created.push(...creations.map(({ resourceName }) => resourceName));
+      return { results: creations.map(() => ({ errorCode, errorMessage: null })) };
+    },
+  } as unknown as ClusterClient;
+  const all = { ...REST, principal: 'User:bob', resourceName: '*', host: '*' };
+  const others = Array.from({ length: 600 }, (_, at) => ({ ...all, resourceName: `g${at}` }));
+  const denial = { ...all, resourceName: 'secret', permission: 'deny' } as const;
+  await rejects(createAcls(cluster, [all, ...others, denial]), /500 of 602 ACLs were created/);
+  deepEqual(created.slice(0, 2), ['secret', '*']);
 });
