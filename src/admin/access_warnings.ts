@@ -1,3 +1,4 @@
+import { isWellFormedHost } from '../config/address.ts';
 import { hasLostCharacters } from '../config/value.ts';
 import type { Acl } from './shapes/acls.ts';
 import type { QuotaEntity } from './shapes/quotas.ts';
@@ -24,6 +25,8 @@ export function aclWarnings({ principal, operation, resourceType, resourceName, 
     warnings.push(`"${principal}" counts as one name; each user needs its own ACL`);
   } else if (/[^\\], +[A-Z]+ ?=|^User:[A-Z]+ =/.test(principal)) {
     warnings.push(`"${principal}" matches no certificate; leave out the spaces around , and =, as in CN=a,O=b`);
+  } else if (/^User:\/\w+=|[:,](?:emailAddress|serialNumber)=/i.test(principal)) {
+    warnings.push(`"${principal}" matches no certificate; write its subject as the audit log shows it`);
   }
   for (const name of [principal, resourceName].filter(hasLostCharacters)) {
     warnings.push(`"${name}" was not entered in UTF-8, and has lost a character; enter it again`);
@@ -35,7 +38,7 @@ export function aclWarnings({ principal, operation, resourceType, resourceName, 
   if (principal.includes('*') && !/^[^:]+:\*$/.test(principal)) {
     warnings.push(`the * in "${principal}" is no wildcard; name one user, or all with User:*`);
   }
-  if (host !== '*' && (!LIKE_AN_ADDRESS.test(host) || PADDED_OCTET.test(host) || UNSPECIFIED.test(host))) {
+  if (host !== '*' && !isAddressOfClients(host)) {
     warnings.push(`the host "${host}" matches no client; use an IP address, a network such as 10.0.0.0/8, or * alone`);
   }
   return warnings;
@@ -51,6 +54,11 @@ export function quotaWarnings({ user, clientId }: QuotaEntity): string[] {
   }
   if (user?.startsWith('User:')) warnings.push(`a quota takes the name of a user alone; remove User: from "${user}"`);
   return warnings;
+}
+
+function isAddressOfClients(host: string): boolean {
+  if (!LIKE_AN_ADDRESS.test(host) || PADDED_OCTET.test(host) || UNSPECIFIED.test(host)) return false;
+  return isWellFormedHost(host.replace(/[%/].*/, ''));
 }
 
 const OF_CONFIGS = ['describe-configs', 'alter-configs'] as const;

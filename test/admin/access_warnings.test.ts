@@ -53,3 +53,12 @@ test('does not warn of wildcards, addresses and networks', () => {
   deepEqual(warningsWith({ principal: 'User:CN=a b,O=c', resourceType: 'group', resourceName: 'a, b' }), []);
   for (const host of ['10.0.0.1', '10.0.0.0/8', '::1', '2001:DB8::/32']) deepEqual(warningsWith({ host }), []);
 });
+
+test('warns of malformed addresses, and of subjects as OpenSSL prints them', () => {
+  for (const host of ['10.0.0.256', '1::2::3']) match(warningsWith({ host }).join(), /matches no client/);
+  for (const host of ['fe80::1%eth0', '::ffff:10.0.0.1']) deepEqual(warningsWith({ host }), []);
+  for (const principal of ['User:/O=b/CN=a', 'User:emailAddress=a@b.c,CN=a', 'User:CN=a,SERIALNUMBER=1']) {
+    match(warningsWith({ principal }).join(), /no certificate/);
+  }
+  deepEqual(warningsWith({ principal: 'User:1.2.840.113549.1.9.1=#16056140622e63,CN=a' }), []);
+});
