@@ -74,7 +74,7 @@ export function resolveConfig(sources: ConfigSources): ResolvedConfig {
   for (const entry of written.values()) {
     const key = findNodeKey(entry.name);
     const ofListener = readListenerKey(entry.name);
-    if (key !== null && isHarmlessMistake(key, entry, written)) {
+    if (isHarmlessMistake(key ?? ofListener?.base, entry, written)) {
       withoutEffect.add(entry.name);
     } else if (key !== null) {
       const setting = readSetting(key, entry, findings);
@@ -214,9 +214,15 @@ function putSecretsIn(
   return null;
 }
 
-/** Whether the entry has an invalid value that only an authorizer would read, and there is none. Kafka starts with it too. */
-function isHarmlessMistake(key: ConfigKey, { text }: ConfigEntry, written: ReadonlyMap<string, ConfigEntry>): boolean {
-  const isUnread = key.name === 'allow.everyone.if.no.acl.found' && !written.get('authorizer.class.name')?.text.trim();
+/** Whether the entry has an invalid value for a key of the authorizer, and no authorizer reads it. Kafka starts with it too. */
+function isHarmlessMistake(
+  key: ConfigKey | undefined,
+  { name, text }: ConfigEntry,
+  written: ReadonlyMap<string, ConfigEntry>,
+): boolean {
+  if (key?.name !== 'allow.everyone.if.no.acl.found') return false;
+  const isOfListener = name !== key.name;
+  const isUnread = isOfListener || !written.get('authorizer.class.name')?.text.trim();
   return isUnread && parseConfigValue(key, text) instanceof InvalidValue;
 }
 

@@ -74,3 +74,11 @@ test('an invalid allow.everyone.if.no.acl.found stops only a node that has an au
     match(errorsOf(AUTHORIZER, line), /must be true or false/);
   }
 });
+
+test('an invalid allow.everyone.if.no.acl.found of a listener stops no node', () => {
+  const line = 'listener.name.plaintext.allow.everyone.if.no.acl.found=yes';
+  for (const lines of [[line], [AUTHORIZER, line]]) {
+    equal(errorsOf(...lines), '');
+    match(warningsOf(...lines), /no effect in Millrace: listener.name.plaintext.allow.everyone/);
+  }
+});
