@@ -12,6 +12,7 @@ import { checkLockOut } from './lock_out.ts';
 import { configSuggestion, limitedNameSearch, type NameSearch } from './nearest.ts';
 import type { NodeConfig } from './node_config.ts';
 import { shownUrl } from './oauth_endpoint.ts';
+import { JWKS_URL } from './oauth_server_config.ts';
 import { DEFAULT_ORIGIN, type ConfigEntry } from './origin.ts';
 import { Findings, shownText } from './problems.ts';
 import { BrokenProperties, readProperties } from './properties.ts';
@@ -308,6 +309,8 @@ function warnOfUnusedLogins(
     for (const [key, needed] of [
       ['ssl.client.auth', 'SSL'],
       ['sasl.enabled.mechanisms', 'SASL'],
+      [JWKS_URL, 'SASL'],
+      [`oauthbearer.${JWKS_URL}`, 'SASL'],
       ['sasl.jaas.config', 'SASL'],
       ...MECHANISM_CLASSES.keys().map((mechanism) => [`${mechanism.toLowerCase()}.sasl.jaas.config`, 'SASL'] as const),
     ] as const) {

@@ -242,6 +242,7 @@ test('a listener that asks for a login which its protocol lacks causes a warning
   assert.match(warningsOf('CONTROLLER.ssl.client.auth=required'), /no effect, because its listener uses PLAINTEXT/);
   assert.match(warningsOf('a.sasl.enabled.mechanisms=PLAIN'), /no effect, because its listener uses SSL/);
   assert.match(warningsOf('a.plain.sasl.jaas.config=M required;'), /no effect, because its listener uses SSL/);
+  assert.match(warningsOf('a.oauthbearer.sasl.oauthbearer.jwks.endpoint.url=file:/keys'), /its listener uses SSL/);
   assert.equal(warningsOf('controller.ssl.client.auth=none'), '');
   assert.equal(warningsOf('b.ssl.client.auth=required'), '');
 });
