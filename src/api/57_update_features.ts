@@ -15,7 +15,8 @@ import { forwardedHandler, NOT_DONE } from './forwarded_call.ts';
  */
 export const updateFeaturesHandler = forwardedHandler({
   kind: Call.UpdateFeatures,
-  version: 2,
+  // Version 2 lacks the results of single features, and a controller of Apache Kafka 3 reports its errors only there.
+  version: 1,
   convertRequest: (body, apiVersion) => ({
     ...body,
     featureUpdates: body.featureUpdates.map(({ feature, maxVersionLevel, allowDowngrade, upgradeType: kind }) => ({
@@ -25,14 +26,16 @@ export const updateFeaturesHandler = forwardedHandler({
     })),
   }),
   notDone: () => ({ errorCode: ErrorCode.REQUEST_TIMED_OUT, errorMessage: NOT_DONE }),
-  convertResponse: (decided, { featureUpdates }) => ({
-    errorCode: decided.errorCode,
-    errorMessage: decided.errorMessage,
-    // If one update fails, none takes effect. An error thus applies to the whole request, without results for single
-    // features.
-    results:
-      decided.errorCode === ErrorCode.NONE
-        ? featureUpdates.map(({ feature }) => ({ feature, errorCode: ErrorCode.NONE, errorMessage: null }))
-        : [],
-  }),
+  convertResponse: (decided, { featureUpdates }, { apiVersion }) => {
+    if (decided.errorCode !== ErrorCode.NONE) return { ...decided, results: [] };
+    const failed = decided.results.find(({ errorCode }) => errorCode !== ErrorCode.NONE);
+    if (failed !== undefined) {
+      return apiVersion < ONE_ERROR_FROM ? decided : { errorCode: failed.errorCode, errorMessage: failed.errorMessage };
+    }
+    const results = featureUpdates.map(({ feature }) => ({ feature, errorCode: ErrorCode.NONE, errorMessage: null }));
+    return { ...decided, results };
+  },
 });
+
+/** From this version on, a response has one error for all features. */
+const ONE_ERROR_FROM = 2;
