@@ -3,8 +3,8 @@ import type { ClusterClient } from './cluster_client.ts';
 import { existingTopics, hasId, type TopicMetadata } from './partitions.ts';
 
 /**
- * Like `existingTopics`, but waits while another broker has more partitions or another id for a topic. Metadata that is only
- * seconds old can make a copy incomplete. A broker that does not answer, or lacks the topic, is ignored.
+ * Like `existingTopics`, but waits while another broker has another id, more partitions or a newer leader for a topic. Metadata
+ * that is only seconds old can make a copy incomplete. A broker that does not answer, or lacks the topic, is ignored.
  */
 export function agreedTopics(
   cluster: ClusterClient,
@@ -14,31 +14,44 @@ export function agreedTopics(
   return cluster.retrying(async () => {
     const topics = await existingTopics(cluster, names);
     const byName = new Map(topics.map((topic) => [topic.name, topic]));
-    for (const { nodeId, topic } of await viewsOf(cluster, [...byName.keys()])) {
-      const { name, topicId, partitions } = byName.get(topic.name)!;
-      if (topic.topicId === topicId && topic.partitions.length <= partitions.length) continue;
-      const what = topic.topicId === topicId ? 'more partitions' : 'another id';
-      throw new AdminError(
-        'unavailable',
-        `not all brokers know the latest change of topic ${name} yet: it has ${what} at ${cluster.nameOf(nodeId)}`,
-      );
+    const views = await viewsOf(cluster, (fork, nodeId) => fork.metadataAt(nodeId, [...byName.keys()]));
+    for (const { nodeId, view } of views) {
+      for (const topic of (view.topics as TopicMetadata[]).filter(hasId)) {
+        const change = changeIn(topic, byName.get(topic.name)!);
+        if (change === null) continue;
+        throw new AdminError(
+          'unavailable',
+          `not all brokers know the latest change of topic ${topic.name} yet: it has ${change} at ${cluster.nameOf(nodeId)}`,
+        );
+      }
     }
     return topics;
   }, patienceMs);
 }
 
-async function viewsOf(
+function changeIn(other: TopicMetadata, own: TopicMetadata): string | null {
+  if (other.topicId !== own.topicId) return 'another id';
+  if (other.partitions.length > own.partitions.length) return 'more partitions';
+  const states = new Map(own.partitions.map((one) => [one.partitionIndex, one]));
+  const hasMoved = other.partitions.some(({ partitionIndex, leaderId, leaderEpoch }) => {
+    const state = states.get(partitionIndex)!;
+    return leaderEpoch > state.leaderEpoch && leaderId !== state.leaderId;
+  });
+  return hasMoved ? 'a newer leader' : null;
+}
+
+/** Asks all brokers the same, if there are several. Leaves out those that fail or are slow. */
+export async function viewsOf<View>(
   cluster: ClusterClient,
-  names: readonly string[],
-): Promise<{ nodeId: number; topic: TopicMetadata }[]> {
+  ask: (fork: ClusterClient, nodeId: number) => Promise<View>,
+): Promise<{ nodeId: number; view: View }[]> {
   const { brokers } = await cluster.metadata([]);
   if (brokers.length <= 1) return [];
   // A request to a hanging broker must not hold up the caller's connection.
   using fork = cluster.fork();
   const views = brokers.map(async ({ nodeId }) => {
-    const view = await orFailure(Promise.race([fork.metadataAt(nodeId, names), fork.pause(WAIT_MS)]));
-    if (view === undefined || view instanceof AdminError) return [];
-    return (view.topics as TopicMetadata[]).filter(hasId).map((topic) => ({ nodeId, topic }));
+    const view = await orFailure(Promise.race([ask(fork, nodeId), fork.pause(WAIT_MS)]));
+    return view === undefined || view instanceof AdminError ? [] : [{ nodeId, view }];
   });
   return (await Promise.all(views)).flat();
 }

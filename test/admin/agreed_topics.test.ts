@@ -6,9 +6,16 @@ import { agreedTopics } from '../../src/admin/agreed_topics.ts';
 import { ClusterClient } from '../../src/admin/cluster_client.ts';
 import { ZERO_UUID } from '../../src/base/uuid.ts';
 
-const viewOf = (topicId: string, length: number) => ({
+const viewOf = (topicId: string, length: number, leaderId = 1, leaderEpoch = 1) => ({
   brokers: [{ nodeId: 1 }, { nodeId: 2 }],
-  topics: [{ name: 't', errorCode: 0, topicId, partitions: Array.from({ length }) }],
+  topics: [
+    {
+      name: 't',
+      errorCode: 0,
+      topicId,
+      partitions: Array.from({ length }, (_, partitionIndex) => ({ partitionIndex, leaderId, leaderEpoch })),
+    },
+  ],
 });
 const FIRST = viewOf('first', 2);
 
@@ -25,8 +32,8 @@ function lookUp(ofOthers: () => unknown, patienceMs: number) {
   return agreedTopics(cluster, ['t'], patienceMs);
 }
 
-test('waits for added partitions and for a topic that was created again', async () => {
-  for (const view of [viewOf('first', 3), viewOf('second', 1)]) {
+test('waits for added partitions, a new leader, and a topic that was created again', async () => {
+  for (const view of [viewOf('first', 3), viewOf('first', 2, 2, 2), viewOf('second', 1)]) {
     deepEqual(await lookUp(() => view, 5000), view.topics);
     await rejects(
       lookUp(() => view, 500),
@@ -38,6 +45,7 @@ test('waits for added partitions and for a topic that was created again', async 
 test('does not wait for brokers that lag, fail or hang', async () => {
   for (const ofOthers of [
     () => viewOf('first', 1),
+    () => viewOf('first', 2, 2, 0),
     () => viewOf(ZERO_UUID, 0),
     () => Promise.reject(new AdminError('unavailable', 'down')),
     () => new Promise(() => {}),
