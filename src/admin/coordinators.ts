@@ -1,5 +1,7 @@
+import { ErrorCode } from '../protocol/errors.ts';
 import { findCoordinatorRequest, findCoordinatorResponse } from '../protocol/schema/10_find_coordinator.ts';
 import { accepted, AdminError, orFailure } from './admin_error.ts';
+import { viewsOf } from './agreed_topics.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { withDoubt } from './lost_response.ts';
 import { leaderlessNodes, partitionsOf } from './partitions.ts';
@@ -11,13 +13,34 @@ type Coordinated = keyof typeof KEY_TYPES;
 /** Asks once which broker coordinates a group or a transactional id. */
 export async function findCoordinator(cluster: ClusterClient, kind: Coordinated, key: string): Promise<number> {
   withinLimit(key, `the id of the ${kind}`);
-  const keyType = KEY_TYPES[kind];
-  const response = await cluster.askAny(FIND_COORDINATOR, (version) =>
-    version < 4 ? { keyType, key } : { keyType, coordinatorKeys: [key] },
-  );
+  const response = await cluster.askAny(FIND_COORDINATOR, requestFor(kind, key));
   const found = accepted(response.coordinators[0] ?? response, `${kind} ${key}`);
   cluster.learn(found.nodeId, found);
   return found.nodeId;
+}
+
+/** Rejects as unavailable while another broker takes itself for the coordinator. One of the two then has old offsets. */
+export async function checkOnlyCoordinator(
+  cluster: ClusterClient,
+  coordinator: number,
+  groupId: string,
+): Promise<void> {
+  const views = await viewsOf(cluster, (fork, nodeId) =>
+    fork.ask(nodeId, FIND_COORDINATOR, requestFor('group', groupId)),
+  );
+  for (const { nodeId, view } of views) {
+    const found = view.coordinators[0] ?? view;
+    if (nodeId === coordinator || found.errorCode !== ErrorCode.NONE || found.nodeId !== nodeId) continue;
+    throw new AdminError(
+      'unavailable',
+      `group ${groupId} has moved between brokers ${coordinator} and ${nodeId}, and not all brokers know that yet`,
+    );
+  }
+}
+
+function requestFor(kind: Coordinated, key: string) {
+  const keyType = KEY_TYPES[kind];
+  return (version: number) => (version < 4 ? { keyType, key } : { keyType, coordinatorKeys: [key] });
 }
 
 /** Does work at a coordinator, and again while that moves or loads. The work must be safe to repeat. */

@@ -6,7 +6,7 @@ import { offsetDeleteRequest, offsetDeleteResponse } from '../protocol/schema/47
 import { array, bigInt64, int16, int32, message, string } from '../protocol/schema_language.ts';
 import { accepted, AdminError, rejectionOf } from './admin_error.ts';
 import type { ClusterClient } from './cluster_client.ts';
-import { atCoordinator, changeAtCoordinator, findCoordinator } from './coordinators.ts';
+import { atCoordinator, changeAtCoordinator, checkOnlyCoordinator, findCoordinator } from './coordinators.ts';
 import { stillInUse } from './groups.ts';
 import { checkUncut, epochsBefore } from './offset_epochs.ts';
 import {
@@ -62,14 +62,13 @@ export function committedOffsets(cluster: ClusterClient, id: string): Promise<Co
  * Like `committedOffsets`, but rejects as unavailable if the coordinator has other ids or partitions for these topics. Either side
  * can be outdated, so look the topics up again before the next attempt.
  *
- * @param awaitsWrites whether the coordinator's writes must be replicated first. Until then, Apache Kafka returns the offsets of
- *   a deleted topic for a new one with its name.
+ * @param mustBeCurrent whether new offsets will be computed from these
  */
 export async function agreedOffsets(
   cluster: ClusterClient,
   id: string,
   topics: TopicMetadata[],
-  awaitsWrites: boolean,
+  mustBeCurrent: boolean,
 ): Promise<CommittedOffset[]> {
   const nodeId = await findCoordinator(cluster, 'group', id);
   const knownThere = await checkAgreesOnIds(cluster, nodeId, topics);
@@ -78,7 +77,9 @@ export async function agreedOffsets(
     if (errorCode !== ErrorCode.NONE || partitions.length === sizes.get(name!)) continue;
     throw new AdminError('unavailable', `topic ${name} has new partitions, and not all brokers know that yet`);
   }
-  if (awaitsWrites) {
+  if (mustBeCurrent) {
+    await checkOnlyCoordinator(cluster, nodeId, id);
+    // Apache Kafka returns the offsets of a deleted topic until their removal is replicated, so wait for that.
     // The request names no topics, so it does not wait for open transactions.
     const { groups } = await cluster.ask(nodeId, OFFSET_FETCH, {
       groups: [{ groupId: id, topics: [] }],

@@ -159,3 +159,16 @@ test('a plan has all partitions of a topic that was just replaced or enlarged', 
 test('no plan is made while the coordinator knows more or fewer partitions', async () => {
   for (const size of [1, 3]) await rejects(plannedRows([['id', 2]], ['id', size]), /has new partitions/);
 });
+
+test('a shift takes no commits while two brokers coordinate the group', async () => {
+  const shiftIf = async (namedBySecond: number) => {
+    const cluster = clusterOf(20n, -1);
+    const view = { ...(await cluster.metadata([])), brokers: [{ nodeId: 1 }, { nodeId: 2 }] };
+    const ask = (asked: number) => ({ coordinators: [{ errorCode: 0, nodeId: asked === 2 ? namedBySecond : 1 }] });
+    const fork = () => ({ ask, metadataAt: () => view, pause() {}, [Symbol.dispose]() {} });
+    return planReset(Object.assign(cluster, { metadata: () => view, fork }), { id: 'g', to: { kind: 'shift', by: 1 } });
+  };
+  await rejects(shiftIf(2), { kind: 'unavailable', message: /has moved/ });
+  await shiftIf(1);
+  await shiftIf(3);
+});
