@@ -1,12 +1,11 @@
 import { ErrorCode } from '../protocol/errors.ts';
 import { deleteGroupsRequest, deleteGroupsResponse } from '../protocol/schema/42_delete_groups.ts';
-import { AdminError, rejectionOf } from './admin_error.ts';
+import { accepted, AdminError } from './admin_error.ts';
 import { distinctNodes, gatherFromBrokers } from './brokers.ts';
 import type { ClusterClient } from './cluster_client.ts';
-import { atCoordinator, missingCoordinators } from './coordinators.ts';
+import { atCoordinator, changeAtCoordinator, missingCoordinators } from './coordinators.ts';
 import { describeGroups, listGroupsAt, withoutMembers, type DescribedGroup } from './group_members.ts';
 import { wholePage } from './lists.ts';
-import { withDoubt } from './lost_response.ts';
 import type { Page } from './shapes/common.ts';
 import type { ListedGroup } from './shapes/groups.ts';
 
@@ -39,10 +38,13 @@ export async function existingGroup(cluster: ClusterClient, id: string): Promise
 
 /** Deletes a group that has no members, with its offsets. */
 export async function deleteGroup(cluster: ClusterClient, id: string): Promise<{ id: string }> {
-  const { coordinator } = await existingGroup(cluster, id);
-  const result = (await cluster.ask(coordinator, DELETE_GROUPS, { groupsNames: [id] })).results[0]!;
-  if (result.errorCode === ErrorCode.NON_EMPTY_GROUP) throw stillInUse(id);
-  if (result.errorCode !== ErrorCode.NONE) throw withDoubt(rejectionOf(result, `group ${id}`, 'Delete'));
+  await existingGroup(cluster, id);
+  await changeAtCoordinator(cluster, 'group', id, async (nodeId) => {
+    const result = (await cluster.ask(nodeId, DELETE_GROUPS, { groupsNames: [id] })).results[0]!;
+    if (result.errorCode === ErrorCode.NON_EMPTY_GROUP) throw stillInUse(id);
+    // An earlier attempt may have deleted the group.
+    if (result.errorCode !== ErrorCode.GROUP_ID_NOT_FOUND) accepted(result, `group ${id}`, 'Delete');
+  });
   return { id };
 }
 

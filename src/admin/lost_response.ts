@@ -20,7 +20,7 @@ export function withDoubt(error: AdminError): AdminError {
   return kind !== 'unavailable' || message.endsWith(DOUBT) ? error : new AdminError(kind, message + DOUBT, errorCode);
 }
 
-const DOUBT = '; the change may still take effect';
+export const DOUBT = '; the change may still take effect';
 const QUESTIONS_TO_CONTROLLER = new Set<ApiKey>([ApiKey.DescribeQuorum, ApiKey.ListPartitionReassignments]);
 const CHANGES_BY_BROKER = new Set<ApiKey>([
   ApiKey.DeleteRecords,

@@ -3,7 +3,7 @@ import { ErrorCode } from '../protocol/errors.ts';
 import { AdminError, orFailure, rejectionOf } from './admin_error.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { topicConfigs } from './configs.ts';
-import { withDoubt } from './lost_response.ts';
+import { DOUBT, withDoubt } from './lost_response.ts';
 import { checkUncut, plannedEpochs } from './offset_epochs.ts';
 import { listOffsets, offsetsAt } from './offsets.ts';
 import {
@@ -14,6 +14,7 @@ import {
   partitionName,
   partitionsOf,
   partitionsText,
+  type TopicMetadata,
 } from './partitions.ts';
 import type { DeletedRecords, RecordDeletion, TopicPartition } from './shapes/topics.ts';
 import { ordinaryTopics } from './topics.ts';
@@ -100,10 +101,44 @@ export async function deleteRecords(
 ): Promise<DeletedRecords> {
   const found = (await existingTopics(cluster, [topic]))[0]!;
   checkSameTopic(found, topicId);
+  const errors = new Map<number, string>();
+  const doubtful = new Set<number>();
+  let left = newStartsOf(topic, partitions);
+  let attempts = 0;
+  const attempt = async (): Promise<void> => {
+    const current = attempts++ === 0 ? found : (await existingTopics(cluster, [topic]))[0]!;
+    checkSameTopic(current, found.topicId);
+    const failures = await deleteOnce(cluster, current, left);
+    for (const { partition } of left) errors.delete(partition);
+    for (const [partition, { message }] of failures) {
+      const isInDoubt = message.endsWith(DOUBT);
+      if (isInDoubt) doubtful.add(partition);
+      errors.set(partition, doubtful.has(partition) && !isInDoubt ? message + DOUBT : message);
+    }
+    left = left.filter(({ partition }) => failures.get(partition)?.kind === 'unavailable');
+    if (left.length > 0) throw failures.get(left[0]!.partition)!;
+  };
+  // Each partition that is left has its error already.
+  await orFailure(cluster.retrying(attempt));
+  return {
+    topic,
+    topicId,
+    partitions: partitions.map((one) => ({ ...one, error: errors.get(one.partition) ?? null })),
+    dryRun: false,
+  };
+}
+
+/** Checks the plan against each leader's log, and asks that leader once. Returns the failures by partition. */
+async function deleteOnce(
+  cluster: ClusterClient,
+  found: TopicMetadata,
+  newStarts: ReturnType<typeof newStartsOf>,
+): Promise<Map<number, AdminError>> {
+  const { name: topic, topicId } = found;
   const states = partitionsOf(found);
   const timeoutMs = cluster.options.requestTimeoutMs;
-  const errors = new Map<number, string>();
-  const shrinking = newStartsOf(topic, partitions).map((one) => ({ ...one, topicId: found.topicId }));
+  const failures = new Map<number, AdminError>();
+  const shrinking = newStarts.map((one) => ({ ...one, topicId }));
   const byLeader = Map.groupBy(shrinking, ({ partition }) => states[partition]?.leader ?? null);
   const requests = Array.from(byLeader, async ([leader, led]) => {
     const cuts = led.map((one) => ({ partitionIndex: one.partition, offset: BigInt(one.newStartOffset) }));
@@ -114,30 +149,27 @@ export async function deleteRecords(
         : await orFailure(
             checkUncut(cluster, led)
               // The request has only the topic's name, so check the id last.
-              .then(() => checkSameTopicsAt(cluster, leader, new Map([[topic, found.topicId]])))
+              .then(() => checkSameTopicsAt(cluster, leader, new Map([[topic, topicId]])))
               .then(() => cluster.ask(leader, DELETE_RECORDS, body, timeoutMs)),
           );
     if (response instanceof AdminError) {
-      for (const { partition } of led) errors.set(partition, `${topic}-${partition}: ${response.message}`);
+      for (const { partition } of led) {
+        failures.set(partition, new AdminError(response.kind, `${topic}-${partition}: ${response.message}`));
+      }
       return;
     }
     for (const { partitionIndex, errorCode } of response.topics[0]!.partitions) {
       if (errorCode === ErrorCode.NONE) continue;
       const errorMessage =
         errorCode === ErrorCode.POLICY_VIOLATION ? 'its cleanup.policy does not include delete' : null;
-      errors.set(
+      failures.set(
         partitionIndex,
-        withDoubt(rejectionOf({ errorCode, errorMessage }, `${topic}-${partitionIndex}`, 'Delete')).message,
+        withDoubt(rejectionOf({ errorCode, errorMessage }, `${topic}-${partitionIndex}`, 'Delete')),
       );
     }
   });
   await Promise.all(requests);
-  return {
-    topic,
-    topicId,
-    partitions: partitions.map((one) => ({ ...one, error: errors.get(one.partition) ?? null })),
-    dryRun: false,
-  };
+  return failures;
 }
 
 /** A plan needs several requests, so it may take this much longer than one. */

@@ -1,13 +1,17 @@
-import { equal, match, rejects } from 'node:assert/strict';
+import { deepEqual, equal, match, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ClusterClient } from '../../src/admin/cluster_client.ts';
 import { deleteRecords, planRecordDeletion } from '../../src/admin/record_deletion.ts';
+import { ErrorCode } from '../../src/protocol/errors.ts';
+import type { Message } from '../../src/protocol/schema_language.ts';
+
+const retrying = (work: () => Promise<unknown>) => work().catch(work);
 
 test('records stay if only their leader knows that the topic was created again', async () => {
   const states = [{ partitionIndex: 0, errorCode: 0, leaderId: 1, replicaNodes: [1], isrNodes: [1] }];
   const view = (topicId: string) => () =>
     Promise.resolve({ topics: [{ name: 't', errorCode: 0, topicId, partitions: states }] });
-  const cluster = { options: {}, metadata: view('old'), metadataAt: view('new') } as unknown as ClusterClient;
+  const cluster = { options: {}, retrying, metadata: view('old'), metadataAt: view('new') } as unknown as ClusterClient;
   const partitions = [{ partition: 0, startOffset: 0, newStartOffset: 5, endOffset: 5, error: null }];
   const done = await deleteRecords(cluster, { topic: 't', topicId: 'old', partitions, dryRun: true });
   match(String(done.partitions[0]!.error), /created again/);
@@ -21,7 +25,7 @@ test('records stay if the topic is created again while its epochs are checked', 
     topicId = 'new';
     return Promise.resolve({ topics: [{ topic: 't', partitions: [] }] });
   };
-  const cluster = { options: {}, metadata, metadataAt: metadata, ask } as unknown as ClusterClient;
+  const cluster = { options: {}, retrying, metadata, metadataAt: metadata, ask } as unknown as ClusterClient;
   const partitions = [{ partition: 0, startOffset: 0, newStartOffset: 5, endOffset: 5, leaderEpoch: 0, error: null }];
   const done = await deleteRecords(cluster, { topic: 't', topicId, partitions, dryRun: true });
   match(String(done.partitions[0]!.error), /created again/);
@@ -47,4 +51,35 @@ test('a deletion does not take the end that it finds after its machine was suspe
   };
   equal((await planWith(30_000)).partitions[0]!.newStartOffset, 5);
   await rejects(planWith(3_600_000), /nothing was deleted/);
+});
+
+test('a deletion follows a new leader, unless its log was cut', async () => {
+  const deleteWith = async (endOffset: number) => {
+    const asked: number[] = [];
+    const view = (fields: object) => ({
+      topics: [
+        {
+          name: 't',
+          topic: 't',
+          topicId: 'id',
+          errorCode: 0,
+          partitions: [{ partition: 0, partitionIndex: 0, ...fields }],
+        },
+      ],
+    });
+    const metadata = () =>
+      view({ leaderId: asked.length + 1, leaderEpoch: asked.length, replicaNodes: [], isrNodes: [] });
+    const ask = (nodeId: number, { request }: { request: Message }) => {
+      if (request.name !== 'DeleteRecordsRequest') return view({ errorCode: 0, leaderEpoch: 0, endOffset });
+      return view({ errorCode: asked.push(nodeId) === 1 ? ErrorCode.NOT_LEADER_OR_FOLLOWER : 0 });
+    };
+    const cluster = { options: {}, retrying, metadata, metadataAt: metadata, ask } as unknown as ClusterClient;
+    const partitions = [{ partition: 0, startOffset: 0, newStartOffset: 5, endOffset: 5, leaderEpoch: 0, error: null }];
+    const done = await deleteRecords(cluster, { topic: 't', topicId: 'id', partitions, dryRun: true });
+    return { asked, error: done.partitions[0]!.error };
+  };
+  deepEqual(await deleteWith(5), { asked: [1, 2], error: null });
+  const cut = await deleteWith(3);
+  deepEqual(cut.asked, [1]);
+  match(String(cut.error), /were lost.*may still take effect/);
 });

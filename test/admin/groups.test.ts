@@ -1,0 +1,23 @@
+import { deepEqual } from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ClusterClient } from '../../src/admin/cluster_client.ts';
+import { deleteGroup } from '../../src/admin/groups.ts';
+import { ErrorCode } from '../../src/protocol/errors.ts';
+
+test('a deletion follows a new coordinator, at which the group may be gone already', async () => {
+  for (const last of [ErrorCode.NONE, ErrorCode.GROUP_ID_NOT_FOUND]) {
+    const asked: number[] = [];
+    const cluster = {
+      learn() {},
+      retrying: (work: () => Promise<unknown>) => work().catch(work),
+      versionsOf: () => ({ lists: () => true }),
+      askAny: () => ({ coordinators: [{ errorCode: 0, nodeId: asked.length + 1 }] }),
+      ask: (nodeId: number, _api: unknown, body: object) =>
+        'groupsNames' in body
+          ? { results: [{ errorCode: asked.push(nodeId) === 1 ? ErrorCode.NOT_COORDINATOR : last }] }
+          : { groups: [{ errorCode: 0, groupId: 'g', members: [] }] },
+    };
+    await deleteGroup(cluster as unknown as ClusterClient, 'g');
+    deepEqual(asked, [1, 2]);
+  }
+});
