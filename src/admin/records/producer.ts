@@ -62,7 +62,7 @@ export class Producer implements Disposable {
     if (topic.partitions.some(({ isrNodes }) => isrNodes.length === 1)) {
       topic = (await agreedTopics(cluster, [name], options.patienceMs ?? cluster.options.requestTimeoutMs))[0]!;
     }
-    const identity = await cluster.retrying(() => newIdentity(cluster), options.patienceMs);
+    const identity = await cluster.retrying(() => newIdentity(cluster, name), options.patienceMs);
     return new Producer(cluster.fork(), topic, identity, options);
   }
 
@@ -233,7 +233,7 @@ export class Producer implements Disposable {
       this.#split(queue, errorCode);
     } else if (errorCode === ErrorCode.UNKNOWN_PRODUCER_ID && queue.sequence > 0 && !batch.isInDoubt) {
       // The broker has forgotten a producer that was idle for long.
-      queue.identity = await newIdentity(this.#cluster);
+      queue.identity = await newIdentity(this.#cluster, this.#topic.name);
       queue.sequence = 0;
     } else {
       batch.isInDoubt ||= MAYBE_STORED.has(errorCode);
@@ -265,15 +265,27 @@ export class Producer implements Disposable {
 async function findTopic(cluster: ClusterClient, name: string, mayCreate: boolean): Promise<TopicMetadata> {
   for (let waitedMs = 0; waitedMs < (mayCreate ? CREATION_MS_MAX : 0); waitedMs += CREATION_PAUSE_MS) {
     const [topic] = (await cluster.metadata([checkedName(name)], true)).topics as TopicMetadata[];
+    if (topic!.errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) {
+      throw denialOf(name, topic!.errorCode, ', and Create if it does not exist');
+    }
     if (!NOT_YET_CREATED.has(topic!.errorCode)) return accepted(topic!, `topic ${name}`);
     await cluster.pause(CREATION_PAUSE_MS);
   }
   return (await existingTopics(cluster, [name]))[0]!;
 }
 
-async function newIdentity(cluster: ClusterClient): Promise<ProducerIdentity> {
+async function newIdentity(cluster: ClusterClient, topic: string): Promise<ProducerIdentity> {
   const response = await cluster.askAny(INIT_PRODUCER_ID, { transactionalId: null, transactionTimeoutMs: -1 });
+  // The error names the cluster, but Write on any topic is enough (KIP-679).
+  if (response.errorCode === ErrorCode.CLUSTER_AUTHORIZATION_FAILED) throw denialOf(topic, response.errorCode);
   return accepted(response, 'the request for a producer id');
+}
+
+function denialOf(topic: string, errorCode: number, more = ''): AdminError {
+  return rejectionOf(
+    { errorCode, errorMessage: `This needs the permission Write on the topic${more}` },
+    `topic ${topic}`,
+  );
 }
 
 /** Waits for all work, so that every acknowledgement is counted. Then throws an error, if possible one that lasts. */

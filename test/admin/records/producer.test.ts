@@ -104,3 +104,17 @@ test('no producer begins on a former topic whose leader acknowledges alone', asy
     message: /another id/,
   });
 });
+
+test('a user who may write nowhere is told which permission it needs', async () => {
+  for (const errorCode of [ErrorCode.NONE, ErrorCode.TOPIC_AUTHORIZATION_FAILED]) {
+    const cluster = {
+      retrying: (work: () => unknown) => work(),
+      askAny: () => ({ errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED }),
+      metadata: () => ({ topics: [{ name: 't', errorCode, partitions: [] }] }),
+    };
+    await rejects(Producer.open(cluster as unknown as ClusterClient, 't', { mayCreateTopic: true }), {
+      kind: 'denied',
+      message: /^topic t: This needs the permission Write on the topic/,
+    });
+  }
+});
