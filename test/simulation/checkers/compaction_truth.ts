@@ -6,6 +6,7 @@ import type { Finding } from './checkers.ts';
 export const compactionRules = {
   changed: 'I12 compaction has changed or added a record',
   lost: 'I12 the last value of a key is wrong',
+  dirty: 'I12 the checkpoint covers records that are not compacted',
   undecided: 'I12 a record was removed that was not decided or not durable',
   tombstone: 'I12 a tombstone or marker was removed before delete.retention.ms',
   marker: 'I7 the log and its markers tell another story of the transactions',
@@ -121,6 +122,11 @@ export class CompactionTruth {
     if (findings.length > 0) return findings;
     this.#checkValues(found, startOffset, nowMs, say);
     this.#checkTransactions(found, startOffset, nowMs, say);
+    const clean = found
+      .flatMap(({ records }) => records)
+      .filter(({ offset }) => offset >= startOffset && offset < this.cleanedOffset);
+    if (new Set(clean.map(({ key }) => key)).size < clean.length)
+      say(compactionRules.dirty, `below ${this.cleanedOffset}`);
     return findings;
   }
 
