@@ -152,10 +152,11 @@ export function hasOnlineDirectory(broker: Pick<BrokerImage, 'logDirectories'>, 
 }
 
 // Reserved directory ids (KIP-858). They describe the state of a replica and do not name a directory.
+// Apache Kafka numbers them differently: 0 is migrating, 1 unassigned, and 2 lost. Ours are in stored metadata.
 
-/** The replica has no log directory yet. */
+/** The broker has not reported the log directory of the replica yet. */
 export const UNASSIGNED_DIRECTORY: Uuid = 'AAAAAAAAAAAAAAAAAAAAAA';
 /** The replica is in an offline log directory whose id is unknown. */
 export const LOST_DIRECTORY: Uuid = 'AAAAAAAAAAAAAAAAAAAAAQ';
-/** The replica was placed before log directories had ids. */
+/** Older builds gave this id to replicas that predate directory ids. Give it to none: Kafka would not elect them. */
 export const MIGRATING_DIRECTORY: Uuid = 'AAAAAAAAAAAAAAAAAAAAAg';

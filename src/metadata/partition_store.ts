@@ -11,7 +11,7 @@ import {
   PartitionState,
   type PartitionValues,
 } from '../shared-memory/partition_columns.ts';
-import { MIGRATING_DIRECTORY, UNASSIGNED_DIRECTORY } from './cluster_image.ts';
+import { UNASSIGNED_DIRECTORY } from './cluster_image.ts';
 import type { PartitionIndex } from './partition_index.ts';
 import type { ReplicaCounts } from './replica_counts.ts';
 import type { TopicImage } from './topic_image.ts';
@@ -210,7 +210,7 @@ export function valuesOf(record: PartitionRecord): PartitionValues {
     ...record,
     eligibleLeaderReplicas: record.eligibleLeaderReplicas ?? [],
     lastKnownElr: record.lastKnownElr ?? [],
-    directories: directories.length > 0 ? directories : replicas.map(() => MIGRATING_DIRECTORY),
+    directories: directories.length > 0 ? directories : replicas.map(() => UNASSIGNED_DIRECTORY),
   };
 }
 

@@ -101,13 +101,13 @@ suite('partitions', () => {
     assert.deepEqual(state.directories, [ZERO_UUID, topicId(93), topicId(91)]);
   });
 
-  test('replicas of old records without directories get the id for migrating replicas', () => {
+  test('replicas of old records without directories get the zero id, as in Apache Kafka', () => {
     const { image, columns, take } = begun(topic('orders', orders));
     const old = { ...first, replicas: [1, 2], isr: [1], removingReplicas: [], addingReplicas: [], leader: 1 };
     assert.equal(take(metadataRecord(partitionRecord, 0, { ...old, directories: [] })), null);
     const state = new PartitionState();
     assert.ok(columns.read(image.topicByName('orders')!.slotOf(0), state));
-    assert.deepEqual(state.directories, [MIGRATING_DIRECTORY, MIGRATING_DIRECTORY]);
+    assert.deepEqual(state.directories, [ZERO_UUID, ZERO_UUID]);
   });
 
   test('clears the eligible leader replicas of one topic or of all', () => {
