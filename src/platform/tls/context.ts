@@ -193,7 +193,7 @@ export class TlsContext {
  * Whether a request for a client's certificate can list these subjects, each behind two bytes of length. Node always lists
  * them all, and if they do not fit, every handshake fails.
  */
-function fitsIntoHandshake(trusted: readonly X509Certificate[]): boolean {
+export function fitsIntoHandshake(trusted: readonly X509Certificate[]): boolean {
   return trusted.reduce((bytes, { raw }) => bytes + 2 + subjectBytesOf(raw), 0) <= SUBJECTS_BYTES_MAX;
 }
 

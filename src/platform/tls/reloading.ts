@@ -1,8 +1,9 @@
 import type { X509Certificate } from 'node:crypto';
+import { resolve } from 'node:path';
 import type { Log } from '../../port/log.ts';
 import { withTrustOf, type TlsSettings } from '../../port/tls.ts';
 import { chainOf, isValidNow, pinOf, servesOnly } from './chains.ts';
-import { TlsContext } from './context.ts';
+import { fitsIntoHandshake, TlsContext } from './context.ts';
 import { SharedTrust, type TrustReading } from './shared_trust.ts';
 import { stampOf } from './stores.ts';
 import { subjectOf } from './subject.ts';
@@ -65,7 +66,7 @@ export class ReloadingContext {
   constructor(settings: TlsSettings, log: Log | null) {
     this.#settings = settings;
     this.#log = log;
-    this.#trustPath = settings.trust !== null && 'path' in settings.trust ? settings.trust.path : null;
+    this.#trustPath = settings.trust !== null && 'path' in settings.trust ? resolve(settings.trust.path) : null;
     if (this.#trustPath !== null) sharedTrust ??= new SharedTrust();
   }
 
@@ -128,14 +129,20 @@ export class ReloadingContext {
     const atNs = process.hrtime.bigint();
     const loaded = TlsContext.load(this.#settings, keptKeys);
     if (typeof loaded !== 'string' && this.#trustPath !== null) {
-      sharedTrust!.publish({ path: this.#trustPath, atNs, pemCertificates: loaded.trusted!.join('') });
+      sharedTrust!.publish({
+        path: this.#trustPath,
+        atNs,
+        pemCertificates: loaded.trusted!.join(''),
+        fitsIntoHandshake: fitsIntoHandshake(loaded.trusted!),
+      });
     }
     return loaded;
   }
 
   /** Combines the keys in use with the last good content of the trust store. */
   #takeNewestTrust(old: TlsContext): void {
-    const reading = this.#trustPath === null ? null : sharedTrust!.newest(this.#trustPath);
+    if (this.#trustPath === null) return;
+    const reading = sharedTrust!.newest(this.#trustPath, this.#settings.clientAuth !== 'none');
     if (reading === null || reading === this.#triedReading) return;
     this.#triedReading = reading;
     const { pemCertificates } = reading;

@@ -6,6 +6,8 @@ export interface TrustReading {
   /** `process.hrtime` before the reading. All threads have the same clock. */
   readonly atNs: bigint;
   readonly pemCertificates: string;
+  /** Whether a listener that asks for certificates can use this many. */
+  readonly fitsIntoHandshake: boolean;
 }
 
 /**
@@ -14,6 +16,7 @@ export interface TrustReading {
  */
 export class SharedTrust {
   readonly #newest = new Map<string, TrustReading>();
+  readonly #newestThatFits = new Map<string, TrustReading>();
   readonly #channel = new BroadcastChannel('millrace trust stores');
 
   constructor() {
@@ -26,13 +29,18 @@ export class SharedTrust {
     this.#channel.postMessage(reading);
   }
 
-  newest(path: string): TrustReading | null {
+  newest(path: string, mustFitIntoHandshake: boolean): TrustReading | null {
     // A handshake can come before the event of an earlier message.
     for (let next; (next = receiveMessageOnPort(this.#channel as never));) this.#keep(next.message as TrustReading);
-    return this.#newest.get(path) ?? null;
+    return (mustFitIntoHandshake ? this.#newestThatFits : this.#newest).get(path) ?? null;
   }
 
   #keep(reading: TrustReading): void {
-    if (reading.atNs >= (this.#newest.get(reading.path)?.atNs ?? 0n)) this.#newest.set(reading.path, reading);
+    keepIfNewer(this.#newest, reading);
+    if (reading.fitsIntoHandshake) keepIfNewer(this.#newestThatFits, reading);
   }
+}
+
+function keepIfNewer(byPath: Map<string, TrustReading>, reading: TrustReading): void {
+  if (reading.atNs >= (byPath.get(reading.path)?.atNs ?? 0n)) byPath.set(reading.path, reading);
 }

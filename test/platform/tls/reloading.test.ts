@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
+import { relative } from 'node:path';
 import { test } from 'node:test';
 import { Worker } from 'node:worker_threads';
 import { HandshakeQueue } from '../../../src/platform/network/handshake_queue.ts';
@@ -123,4 +124,30 @@ test('a trusted authority with a malformed key does not end the thread', async (
   for (const at of [2, 6]) der.writeUInt16BE(der.readUInt16BE(at) - 64, at);
   const trust = { pemCertificates: String(certificateFromDer(der)) + authority.certificate };
   assert.equal(typeof new ReloadingContext(settings({ keys, trust }), null).current(), 'object');
+});
+
+test('a trust store that is too large for a listener does not hide its last good content', async (t) => {
+  const path = fileWith(t, Buffer.concat(['root.pem', 'middle.pem'].map(fixture)));
+  const trust = { path, type: 'PEM' as const, password: null };
+  const asking = new ReloadingContext(settings({ trust, clientAuth: 'required' }), null);
+  const other = new ReloadingContext(settings({ trust, clientAuth: 'none' }), null);
+  asking.current();
+  writeFileSync(path, fixture('middle.pem'));
+  other.current();
+  const { certificate } = await createAuthority({ subject: `CN=${'a'.repeat(30_000)}`, validDays: 9 });
+  writeFileSync(path, certificate.repeat(3));
+  assert.equal((other.current() as TlsContext).trusted!.length, 3);
+  assert.equal((asking.current() as TlsContext).trusted!.length, 1);
+});
+
+test('a relative and an absolute path share the last good content of a trust store', (t) => {
+  const path = fileWith(t, Buffer.concat(['root.pem', 'middle.pem'].map(fixture)));
+  const trusting = (file: string) =>
+    new ReloadingContext(settings({ trust: { path: file, type: 'PEM', password: null } }), null);
+  const reloading = trusting(relative('.', path));
+  reloading.current();
+  writeFileSync(path, fixture('middle.pem'));
+  trusting(path).current();
+  writeFileSync(path, 'damaged');
+  assert.equal((reloading.current() as TlsContext).trusted!.length, 1);
 });
