@@ -38,9 +38,9 @@ export async function createAcls(cluster: ClusterClient, acls: Acl[]): Promise<{
       throw new AdminError('invalid', `the principal "${principal}" must have a type and a name, such as User:alice`);
     }
   }
-  // A long list takes several requests. Denials come first, so that no permission is in force before its exceptions.
-  const { deny = [], allow = [] } = Object.groupBy(acls, ({ permission }) => permission);
-  const all = [...deny, ...allow].map(codesOf).map((codes) => ({ ...codes, resourcePatternType: codes.patternType }));
+  const all = inOrderOfCreation(acls)
+    .map(codesOf)
+    .map((codes) => ({ ...codes, resourcePatternType: codes.patternType }));
   let created = 0;
   for (const creations of batchesOf(all)) {
     const { results } = await cluster.askAny(CREATE_ACLS, { creations });
@@ -48,6 +48,17 @@ export async function createAcls(cluster: ClusterClient, acls: Acl[]): Promise<{
     for (const result of results) check(result, `${created} of ${acls.length} ACLs were created`);
   }
   return { acls };
+}
+
+/**
+ * Orders a list that may take several requests. Denials come first, so that no permission is in force before its exceptions.
+ * Each type of resource stays together: with `allow.everyone.if.no.acl.found`, a lone denial on the cluster would shut out the creator.
+ */
+function inOrderOfCreation(acls: readonly Acl[]): Acl[] {
+  return [...Map.groupBy(acls, ({ resourceType }) => resourceType).values()].flatMap((ofType) => {
+    const { deny = [], allow = [] } = Object.groupBy(ofType, ({ permission }) => permission);
+    return [...deny, ...allow];
+  });
 }
 
 /** Deletes exactly these ACLs. Returns those that existed. */

@@ -34,3 +34,17 @@ test('a creation that stops halfway leaves no permission without its denial', as
   await rejects(createAcls(cluster, [all, ...others, denial]), /500 of 602 ACLs were created/);
   deepEqual(created.slice(0, 2), ['secret', '*']);
 });
+
+test('denials of other types of resources do not separate the ACLs of the cluster', async () => {
+  const created: string[] = [];
+  const cluster = {
+    askAny(_api: unknown, { creations }: CreateAclsRequest) {
+      created.push(...creations.map(({ principal }) => principal));
+      return { results: creations.map(() => ({ errorCode: ErrorCode.NONE, errorMessage: null })) };
+    },
+  } as unknown as ClusterClient;
+  const denial = { ...REST, principal: 'User:eve', resourceName: 'g', host: '*', permission: 'deny' } as const;
+  const ofCluster = { ...denial, resourceType: 'cluster', resourceName: 'kafka-cluster', operation: 'all' } as const;
+  await createAcls(cluster, [{ ...ofCluster, principal: 'User:bob', permission: 'allow' }, ofCluster, denial]);
+  deepEqual(created, ['User:eve', 'User:bob', 'User:eve']);
+});
