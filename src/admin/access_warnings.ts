@@ -25,7 +25,7 @@ export function aclWarnings({ principal, operation, resourceType, resourceName, 
     warnings.push(`"${principal}" counts as one name; each user needs its own ACL`);
   } else if (/[^\\], +[A-Z]+ ?=|^User:[A-Z]+ =/.test(principal)) {
     warnings.push(`"${principal}" matches no certificate; leave out the spaces around , and =, as in CN=a,O=b`);
-  } else if (/^User:\/\w+=|[:,](?:emailAddress|serialNumber)=/i.test(principal)) {
+  } else if (FOREIGN_SUBJECT.test(principal)) {
     warnings.push(`"${principal}" matches no certificate; write its subject as the audit log shows it`);
   }
   for (const name of [principal, resourceName].filter(hasLostCharacters)) {
@@ -72,8 +72,10 @@ const OPERATIONS_OF: Readonly<Record<Acl['resourceType'], readonly Acl['operatio
   user: ['create-tokens', 'describe-tokens'],
 };
 
+/** A subject as OpenSSL or Windows prints it. Java spells these attributes otherwise. */
+const FOREIGN_SUBJECT = /^User:\/\w+=|[:,](?:emailAddress|serialNumber|postalCode|title|E|S|SN|GN)=/i;
 const PADDED_OCTET = /^(?:\d+\.)*0\d[\d.]*$/;
 /** `0.0.0.0` and `::` stand for all addresses in a listener, but for none in an ACL. */
 const UNSPECIFIED = /^[0.:]+$/;
 /** IPv4 or IPv6, also as a network. */
-const LIKE_AN_ADDRESS = /^(?:\d+(?:\.\d+){3}|(?:[\da-f]*:){2}[\da-f:.]*(?:%\w+)?)(?:\/\d+)?$/i;
+const LIKE_AN_ADDRESS = /^(?:\d+(?:\.\d+){3}|(?:[\da-f]*:){2}[\da-f:.]*(?:%[\w.-]+)?)(?:\/\d+)?$/i;

@@ -62,3 +62,10 @@ test('warns of malformed addresses, and of subjects as OpenSSL prints them', () 
   }
   deepEqual(warningsWith({ principal: 'User:1.2.840.113549.1.9.1=#16056140622e63,CN=a' }), []);
 });
+
+test('warns of attributes that Java spells otherwise, but not of a zone with a dash', () => {
+  for (const principal of ['User:E=a@b.c,CN=a', 'User:CN=a,S=WA', 'User:SN=a,O=b', 'User:CN=a,postalCode=1']) {
+    match(warningsWith({ principal }).join(), /no certificate/);
+  }
+  deepEqual(warningsWith({ principal: 'User:CN=a,ST=WA', host: 'fe80::1%br-0' }), []);
+});
