@@ -78,6 +78,8 @@ export class LogProducers {
   #unindexed: AbortedTransaction[] | null = null;
   #firstUnindexedOffset = Infinity;
   #latestSnapshotOffset: number;
+  /** The end of the log when it was opened or truncated, or 0 if it had no producers then. */
+  readonly #openedEnd: number;
   /** The end of the log at the last call of `expire`. */
   #checkedEndOffset = -1;
   /**
@@ -93,6 +95,7 @@ export class LogProducers {
     this.state = opened.state;
     this.abortedTransactions = opened.abortedTransactions;
     this.#latestSnapshotOffset = opened.latestSnapshotOffset;
+    this.#openedEnd = opened.state.size > 0 ? opened.state.endOffset : 0;
   }
 
   /**
@@ -270,6 +273,14 @@ export class LogProducers {
    */
   get firstUnstableOffset(): number {
     return Math.min(this.state.firstUnstableOffset, this.#firstUnindexedOffset);
+  }
+
+  /**
+   * Returns an offset below which all records are committed, and so are the markers of their transactions. A snapshot does not say
+   * where ended transactions began, so this is 0 until the high watermark has passed all that the log was opened with.
+   */
+  settledEnd(highWatermark: number): number {
+    return highWatermark < this.#openedEnd ? 0 : Math.min(highWatermark, this.firstUnstableOffset);
   }
 
   highWatermarkMoved(offset: number): void {

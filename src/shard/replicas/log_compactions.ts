@@ -163,7 +163,7 @@ export class LogCompactions {
       if (replica.compaction !== null || replica.cannotBeCompacted) continue;
       // Retention goes first. A log that is always due would otherwise never lose its expired segments.
       if (replica.isRetentionDue || log.isStartRising) continue;
-      const range = log.segments.length > 1 ? this.#rangeOf(replica, log, log.producers.firstUnstableOffset) : null;
+      const range = log.segments.length > 1 ? this.#rangeOf(replica, log) : null;
       if (range?.isDue !== true) {
         replica.compactionTrouble = null;
         continue;
@@ -176,9 +176,9 @@ export class LogCompactions {
     return best;
   }
 
-  #rangeOf({ row, identity, topicConfig }: Replica, log: PartitionLog, undecidedFrom: number): CleanableRange {
+  #rangeOf({ row, identity, topicConfig }: Replica, log: PartitionLog, undecidedFrom = Infinity): CleanableRange {
     const { segments, logStartOffset } = log;
-    const stableEndOffset = Math.min(row.highWatermark, undecidedFrom);
+    const stableEndOffset = Math.min(log.producers.settledEnd(row.highWatermark), undecidedFrom);
     const cleanedTo = this.#recoveryPoints.cleanedOffset(identity.slot);
     return findCleanable({ segments, logStartOffset, stableEndOffset, cleanedTo }, topicConfig, this.#clock.wallMs());
   }

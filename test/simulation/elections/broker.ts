@@ -156,7 +156,7 @@ export class Broker implements FollowerHost, LeaderHost {
     const { log, machine, highWatermark } = this;
     const { segments, logStartOffset } = log;
     const { now } = this.#replication;
-    const stableEndOffset = Math.min(highWatermark, log.producers.firstUnstableOffset);
+    const stableEndOffset = log.producers.settledEnd(highWatermark);
     const cleanedTo = machine.recoveryPoints.cleanedOffset(slot);
     const rules = { minCompactionLagMs: 0, maxCompactionLagMs: Infinity, minCleanableDirtyRatio: 0 };
     const range = findCleanable({ segments, logStartOffset, stableEndOffset, cleanedTo }, rules, now);
