@@ -170,7 +170,12 @@ async function epochEnds(
   const ends = new Map<string, EpochEnd>();
   for (const [leader, led] of Map.groupBy(epochs, (one) => states.get(partitionName(one))?.leaderId ?? -1)) {
     if (leader < 0) throw new AdminError('unavailable', `${partitionName(led[0]!)} has no leader`);
-    const topics = byTopic(led, ({ partition, leaderEpoch }) => ({ partition, leaderEpoch }));
+    const topics = byTopic(led, (one) => ({
+      partition: one.partition,
+      // The leader must confirm which epoch is current. In old metadata, it can be the one that was cut.
+      currentLeaderEpoch: states.get(partitionName(one))!.leaderEpoch,
+      leaderEpoch: one.leaderEpoch,
+    }));
     for (const { topic, partitions } of (await cluster.ask(leader, EPOCH_ENDS, { replicaId: -1, topics })).topics) {
       for (const answer of partitions) {
         const name = partitionName({ topic, partition: answer.partition });

@@ -1,4 +1,4 @@
-import { deepEqual } from 'node:assert/strict';
+import { deepEqual, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ClusterClient } from '../../src/admin/cluster_client.ts';
 import { epochsBefore, findCuts, plannedEpochs } from '../../src/admin/offset_epochs.ts';
@@ -8,6 +8,8 @@ import { ErrorCode } from '../../src/protocol/errors.ts';
 
 /** Where each epoch ends in a log that starts at 10. Epochs 2 and 5 have records. */
 const ENDS = [10, 10, 20, 20, 20, 30, 30];
+
+type Question = { leaderEpoch: number; currentLeaderEpoch?: number };
 
 function clusterOf(failingEpoch = -1): ClusterClient {
   const response = (fields: object) => ({
@@ -20,8 +22,10 @@ function clusterOf(failingEpoch = -1): ClusterClient {
       answers: await Promise.all(Array.from(ids, ask)),
       missing: [],
     }),
-    ask(_: number, _api: unknown, { topics }: { topics: [{ partitions: [{ leaderEpoch: number }] }] }) {
-      const { leaderEpoch } = topics[0].partitions[0];
+    ask(_: number, _api: unknown, { topics }: { topics: [{ partitions: [Question] }] }) {
+      const { leaderEpoch, currentLeaderEpoch = -1 } = topics[0].partitions[0];
+      const isFenced = currentLeaderEpoch >= 0 && currentLeaderEpoch < ENDS.length - 1;
+      if (isFenced) return response({ errorCode: ErrorCode.FENCED_LEADER_EPOCH });
       const errorCode = leaderEpoch === failingEpoch ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.NONE;
       const known = [2, 5, 6].findLast((epoch) => epoch <= leaderEpoch) ?? leaderEpoch;
       return response({ errorCode, leaderEpoch: known, endOffset: ENDS[leaderEpoch], offset: 10, timestamp: -1 });
@@ -83,4 +87,13 @@ test('a cut is in doubt if the leader lacks all epochs that the reader knows', a
 
 test('a trail begins with what Parallel Consumer takes for a bit set of length 0', () => {
   deepEqual([...Buffer.from(trailText([{ epoch: 1, endOffset: 5 }]), 'base64').subarray(0, 3)], [0x6c, 0, 0]);
+});
+
+test('old metadata does not hide a cut by a leader that has restarted', async () => {
+  const cluster = clusterOf();
+  const commits = [{ topic: 't', partition: 0, committed: 35, leaderEpoch: 5 }];
+  deepEqual((await findCuts(cluster, commits)).size, 1);
+  const old = await cluster.metadata(['t']);
+  Object.assign(old.topics[0]!.partitions[0]!, { leaderEpoch: 5 });
+  await rejects(findCuts(cluster, commits, old), { kind: 'unavailable' });
 });
