@@ -58,6 +58,14 @@ export function committedOffsets(cluster: ClusterClient, id: string): Promise<Co
   return atCoordinator(cluster, 'group', id, (nodeId) => offsetsOfGroup(cluster, nodeId, id));
 }
 
+/** Like `committedOffsets`, but waits while the group has two coordinators. The former one can lack whole topics. */
+export function currentOffsets(cluster: ClusterClient, id: string): Promise<CommittedOffset[]> {
+  return atCoordinator(cluster, 'group', id, async (nodeId) => {
+    await checkOnlyCoordinator(cluster, nodeId, id);
+    return offsetsOfGroup(cluster, nodeId, id);
+  });
+}
+
 /**
  * Like `committedOffsets`, but rejects as unavailable if the coordinator has other ids or partitions for these topics. Either side
  * can be outdated, so look the topics up again before the next attempt.

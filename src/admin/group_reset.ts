@@ -1,7 +1,7 @@
 import { AdminError } from './admin_error.ts';
 import { agreedTopics } from './agreed_topics.ts';
 import type { ClusterClient } from './cluster_client.ts';
-import { agreedOffsets, committedOffsets, mayHideOffsets, type CommittedOffset } from './group_offsets.ts';
+import { agreedOffsets, currentOffsets, mayHideOffsets, type CommittedOffset } from './group_offsets.ts';
 import { findGroup } from './groups.ts';
 import { findCuts, plannedEpochs } from './offset_epochs.ts';
 import { offsetsAt } from './offsets.ts';
@@ -99,7 +99,7 @@ async function planOnce(cluster: ClusterClient, { id, to, topics }: ResetRequest
 /** Returns the offsets of a group, and whether some may be hidden. Rights can change at any time, so it asks before and after. */
 async function scopeOf(cluster: ClusterClient, id: string): Promise<{ scope: CommittedOffset[]; isPartial: boolean }> {
   const wasPartial = await mayHideOffsets(cluster, id);
-  const scope = await committedOffsets(cluster, id);
+  const scope = await currentOffsets(cluster, id);
   return { scope, isPartial: wasPartial || (await mayHideOffsets(cluster, id)) };
 }
 

@@ -172,3 +172,13 @@ test('a shift takes no commits while two brokers coordinate the group', async ()
   await shiftIf(1);
   await shiftIf(3);
 });
+
+test('no reset takes its topics from a former coordinator', async () => {
+  const cluster = clusterOf(20n, -1);
+  const view = { ...(await cluster.metadata([])), brokers: [{ nodeId: 1 }, { nodeId: 2 }] };
+  const ask = (nodeId: number) => ({ coordinators: [{ errorCode: 0, nodeId }] });
+  const fork = () => ({ ask, metadataAt: () => view, pause() {}, [Symbol.dispose]() {} });
+  Object.assign(cluster, { metadata: () => view, fork });
+  await rejects(planReset(cluster, { id: 'g', to: { kind: 'earliest' } }), /has moved/);
+  await rejects(planReset(cluster, { id: 'g', to: { kind: 'shift', by: 1 }, topics: [{ topic: 't' }] }), /has moved/);
+});

@@ -1,7 +1,13 @@
 import type { Command } from 'commander';
 import { AdminError } from '../../admin/admin_error.ts';
 import type { ClusterClient } from '../../admin/cluster_client.ts';
-import { committedOffsets, deleteOffsets, mayHideOffsets, setOffsets } from '../../admin/group_offsets.ts';
+import {
+  committedOffsets,
+  currentOffsets,
+  deleteOffsets,
+  mayHideOffsets,
+  setOffsets,
+} from '../../admin/group_offsets.ts';
 import { partitionsOfChoices, planReset } from '../../admin/group_reset.ts';
 import { deleteGroup, existingGroup, stillInUse } from '../../admin/groups.ts';
 import { existingTopics, partitionName } from '../../admin/partitions.ts';
@@ -117,7 +123,7 @@ async function deleteChosenOffsets(
 ): Promise<Report> {
   const names = topics.map(({ topic }) => topic);
   const chosen = new Set(partitionsOfChoices(await existingTopics(cluster, names), topics).map(partitionName));
-  const offsets = (await committedOffsets(cluster, id))
+  const offsets = (await currentOffsets(cluster, id))
     .filter((one) => chosen.has(partitionName(one)))
     .map(({ topic, partition, committed }) => ({ topic, partition, committed: String(committed) }));
   if (offsets.length === 0) throw new AdminError('not-found', `group ${id} has no offsets in these partitions`);
