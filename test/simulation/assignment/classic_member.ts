@@ -38,6 +38,7 @@ export class ClassicMember extends Member {
   *#join(): Script {
     const { stamp, instance } = this;
     // The return of a static member begins no rebalance, whatever has changed.
+    if (instance.announced !== stamp) instance.announced = '';
     const announced = this.memberId === '' && instance.instanceId !== null ? instance.announced : stamp;
     this.#mustJoin = true;
     const request = {

@@ -343,7 +343,11 @@ class Life extends ProcessLife {
   #end(): void {
     const log = this.#log!;
     if (this.ending === 'clean') {
-      if (log.isTruncating) return void this.clock.schedule(10, () => this.#end());
+      if (log.isTruncating) {
+        // On a full disk, a truncation waits for space.
+        this.storage.options = { ...this.storage.options, capacityBytes: Infinity };
+        return void this.clock.schedule(10, () => this.#end());
+      }
       if (log.isCommitting || log.hasStaged) {
         this.left = 1;
         this.#commit(log);
