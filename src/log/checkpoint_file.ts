@@ -87,11 +87,16 @@ export function readOffsetCheckpoint(
  * was copied from elsewhere has only its mark.
  */
 export function wasCompacted(disk: Disk, kernels: Kernels, partitionDirectory: string): boolean | LogFailure {
-  const logDirectoryPath = directoryOf(partitionDirectory);
-  const offsets = readOffsetCheckpoint(disk, kernels, logDirectoryPath, 'cleaner-offset-checkpoint');
+  const cleanedOffset = readCleanedOffset(disk, kernels, partitionDirectory);
+  if (cleanedOffset instanceof LogFailure) return cleanedOffset;
+  return cleanedOffset >= 0 || disk.exists(`${partitionDirectory}/${compactedName}`);
+}
+
+/** Returns the offset of a partition in the cleaner's checkpoint, or -1 if it is not listed. */
+export function readCleanedOffset(disk: Disk, kernels: Kernels, partitionDirectory: string): number | LogFailure {
+  const offsets = readOffsetCheckpoint(disk, kernels, directoryOf(partitionDirectory), 'cleaner-offset-checkpoint');
   if (offsets instanceof LogFailure) return offsets;
-  const isListed = offsets.has(partitionDirectory.slice(partitionDirectory.lastIndexOf('/') + 1));
-  return isListed || disk.exists(`${partitionDirectory}/${compactedName}`);
+  return offsets.get(partitionDirectory.slice(partitionDirectory.lastIndexOf('/') + 1)) ?? -1;
 }
 
 /** Replaces an offset checkpoint. Blocks until it is synced, so it is for the start. */

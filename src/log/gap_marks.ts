@@ -8,8 +8,9 @@ import { baseOffsetOf, deletedSuffix } from './segment_names.ts';
  *     00000000003000000000.gap-from-17.deleted
  *
  * The segment 3000000000 then follows one that ends at offset 17. Without the mark, a start could not tell this from a
- * segment that a loss of power has taken. Such gaps come from a leader whose log is or was compacted. A mark with
- * the same offset twice says that Apache Kafka has raised the recovery point to this offset, which may be inside a gap.
+ * segment that a loss of power has taken. Such gaps come from a leader whose log is or was compacted, or from a
+ * compaction by Apache Kafka. A mark with the same offset twice says that Kafka has raised the recovery point to this offset,
+ * which may be inside a gap.
  *
  * Apache Kafka deletes all files that end with `.deleted`, so it cannot make a mark outdated.
  */

@@ -1,6 +1,6 @@
 import { DiskError } from '../port/disk.ts';
 import { readWholeFile } from './atomic_file.ts';
-import { wasCompacted } from './checkpoint_file.ts';
+import { readCleanedOffset, wasCompacted } from './checkpoint_file.ts';
 import { compactedName, gapEndOf, gapMarkName, gapsMarkedName, markCompacted, markGap } from './gap_marks.ts';
 import { hasReservedIndex } from './index_files.ts';
 import { leaderEpochCheckpointName, LeaderEpochs } from './leader_epochs.ts';
@@ -113,7 +113,7 @@ export class SegmentGaps {
     const isCheckpointLost = recoveryPoint === 0 && this.#names.includes(compactedName);
     if (isCheckpointLost) return true;
     if (isCompacted instanceof LogFailure) return isCompacted;
-    return isCompacted ? this.#mayBeCompactedEarly(lastBase) : this.#inherit(from, next);
+    return isCompacted ? this.#mayBeCompactedEarly(from, next, lastBase) : this.#inherit(from, next);
   }
 
   /**
@@ -121,14 +121,30 @@ export class SegmentGaps {
    * losses. This cannot be said if Apache Kafka has written the log, because Kafka compacts first and writes its
    * checkpoints later.
    */
-  #mayBeCompactedEarly(lastBase: number): boolean | LogFailure {
-    const { disk, directory, recoveryPoint, cleanShutdown, config } = this.#options;
-    const isOurs = !cleanShutdown && this.#names.includes(onlyMillraceName);
-    const isPossible =
-      !isOurs && (cleanShutdown || recoveryPoint === 0 || hasReservedIndex(disk, directory, lastBase, config));
-    if (isPossible instanceof DiskError) return LogFailure.ofDisk(isPossible);
-    this.hasUnproven ||= isPossible;
-    return isPossible;
+  #mayBeCompactedEarly(from: number, next: number, lastBase: number): boolean | LogFailure {
+    const { disk, directory, recoveryPoint, cleanShutdown } = this.#options;
+    if (!cleanShutdown && this.#names.includes(onlyMillraceName)) return false;
+    if (!cleanShutdown && recoveryPoint > 0) {
+      const hasSign = this.#hasSignOfKafka(next, lastBase);
+      if (hasSign !== true) return hasSign;
+      // This start removes both signs, and may end before a checkpoint has another recovery point.
+      const error = markGap(disk, directory, from, next) ?? disk.syncDirectory(directory);
+      if (error !== null) return LogFailure.ofDisk(error);
+    }
+    this.hasUnproven = true;
+    return true;
+  }
+
+  /** Returns whether Apache Kafka was writing the log when it crashed, or has compacted it up to `next`. */
+  #hasSignOfKafka(next: number, lastBase: number): boolean | LogFailure {
+    const { disk, kernels, directory, config } = this.#options;
+    const isReserved = hasReservedIndex(disk, directory, lastBase, config);
+    if (isReserved instanceof DiskError) return LogFailure.ofDisk(isReserved);
+    if (isReserved) return true;
+    // Kafka trims its indexes before a roll and early in a stop, and a small index does not look reserved.
+    const cleanedOffset = readCleanedOffset(disk, kernels, directory);
+    if (cleanedOffset instanceof LogFailure) return cleanedOffset.kind === 'corrupt' ? false : cleanedOffset;
+    return next <= cleanedOffset;
   }
 
   /** Accepts and marks a gap of Apache Kafka, unless a loss of power can explain it, or a segment has left an index. */

@@ -145,6 +145,27 @@ test('the gaps that Apache Kafka has left are normal, but a segment that goes af
   }
 });
 
+test('I19: the gaps of a crashed Apache Kafka stay normal if the first start ends before its checkpoint', () => {
+  const machine = kafkaMachine([0, 2, 4]);
+  machine.put(segmentPath(directory, 4, '.index'), new Uint8Array(10_000));
+  const config = { ...TOPIC, gapsAllowed: true, segmentBytes: 400 };
+  for (let start = 0; start < 3; start++) {
+    assert.equal(machine.open(config, { recoveryPoint: 1 }).logEndOffset, 5);
+    machine.crash(false);
+  }
+});
+
+test('I1: gaps above the recovery point are normal as far as Apache Kafka has compacted the log', () => {
+  const endOf = (cleanedOffset: number, machine = newMachine()): number => {
+    for (const offset of [0, 2, 4]) machine.put(segmentPath(directory, offset, '.log'), batchAt(offset));
+    machine.put('/data/cleaner-offset-checkpoint', new TextEncoder().encode(`0\n1\ntopic 0 ${cleanedOffset}\n`));
+    return machine.open({ ...TOPIC, gapsAllowed: true }, { recoveryPoint: 1 }).logEndOffset;
+  };
+  assert.equal(endOf(4), 5);
+  assert.equal(endOf(3), 3);
+  assert.equal(endOf(4, ownMachine()), 1);
+});
+
 test('a gap in a log of Apache Kafka is a loss if the index of the segment is left', () => {
   const machine = kafkaMachine([0, 2]);
   machine.put(segmentPath(directory, 1, '.index'), new Uint8Array(0));
