@@ -143,7 +143,7 @@ export class BatchFilter {
     if (left === 0) return this.#empty(view, at);
     const getsHorizon = this.#getsHorizon(view, at, isMarker);
     if (left === this.#count && !getsHorizon) return 'same';
-    if (getsHorizon && !isMarker) this.#checkCompared(baseOffsetOf(view, at), lastOffsetOf(view, at));
+    if (getsHorizon && !isMarker) this.#checkCompared(view, at);
     const { nowMs, deleteRetentionMs } = this.#choice;
     this.#rewrite(bytes, view, at, left, getsHorizon ? Math.min(nowMs + deleteRetentionMs, TIME_MAX) : NO_TIMESTAMP);
     return 'changed';
@@ -169,9 +169,13 @@ export class BatchFilter {
     return 'changed';
   }
 
-  #checkCompared(baseOffset: number, lastOffset: number): void {
-    if (lastOffset < this.#logStartOffset || lastOffset >= this.#firstDirtyOffset) return;
-    this.uncomparedFrom = Math.min(this.uncomparedFrom, Math.max(baseOffset, this.#logStartOffset));
+  #checkCompared(view: DataView, at: number): void {
+    const from = Math.max(baseOffsetOf(view, at), this.#logStartOffset);
+    const lastOffset = lastOffsetOf(view, at);
+    if (from > lastOffset || from >= this.#firstDirtyOffset) return;
+    // This batch takes several runs. If the last of them began again, compaction would never get past it.
+    if (lastOffset >= this.#firstDirtyOffset && this.#count > this.#choice.keysMax) return;
+    this.uncomparedFrom = Math.min(this.uncomparedFrom, from);
   }
 
   #damaged(why: string): 'damaged' {

@@ -22,6 +22,8 @@ export interface KeyOffsetsOptions {
 export class KeyOffsets {
   /** Number of different keys. */
   size = 0;
+  /** So many keys would fit if the range were long enough. */
+  readonly capacity: number;
   readonly #startOffset: number;
   readonly #sizeMax: number;
   readonly #slots: number;
@@ -33,9 +35,12 @@ export class KeyOffsets {
     const load = loadFactor > 0 ? Math.min(1, loadFactor) : USUAL_LOAD_FACTOR;
     const bytes = bytesMax >= 2 * ENTRY_BYTES ? Math.min(bytesMax, BYTES_LIMIT) : FALLBACK_BYTES;
     const needed = Math.ceil((endOffset - startOffset) / load) + 2;
-    this.#slots = Math.min(Math.floor(bytes / ENTRY_BYTES), needed);
+    const slotsMax = Math.floor(bytes / ENTRY_BYTES);
+    const keysIn = (slots: number): number => Math.max(1, Math.min(slots - 1, Math.floor(slots * load)));
+    this.#slots = Math.min(slotsMax, needed);
     assert(this.#slots >= 2, 'the map of keys has space for a key and an empty slot');
-    this.#sizeMax = Math.max(1, Math.min(this.#slots - 1, Math.floor(this.#slots * load)));
+    this.#sizeMax = keysIn(this.#slots);
+    this.capacity = keysIn(slotsMax);
     this.#startOffset = startOffset;
     this.#entries = new Int32Array(this.#slots * ENTRY_WORDS);
     this.#hash = new KeyHash(secret);

@@ -45,6 +45,11 @@ export class RecordChoice {
     this.keepsDeletions = keepsDeletions;
   }
 
+  /** Number of keys that one run can compare. */
+  get keysMax(): number {
+    return this.#keys.capacity;
+  }
+
   /**
    * Returns whether a record stays: no later one has the same key, and it is not a tombstone whose time has come. A
    * record without a key (`keyStart` is -1) goes, as in Apache Kafka. It dates from before the topic was compacted.

@@ -160,12 +160,16 @@ class Run {
     if (plan === null) return;
     this.compactions++;
     const bases = this.log.segments.map((segment) => segment.baseOffset);
-    const needed = Math.ceil((plan.endOffset - plan.firstDirtyOffset) / 0.9) + 2;
-    const usable = Math.min(slots, needed);
     const nowMs = this.machine.clock.wallMs();
-    const { cleanedTo } = compact(this.machine, this.log, plan, nowMs);
+    const { comparedFrom, cleanedTo } = compact(this.machine, this.log, plan, nowMs);
+    if (comparedFrom !== plan.firstDirtyOffset) {
+      const split = this.model.batches.find(({ lastOffset }) => lastOffset >= plan.firstDirtyOffset)!;
+      assert.equal(comparedFrom, split.baseOffset, 'only the batch in which the last run has ended is compared again');
+      assert.ok(split.records.some(({ value }) => value === null));
+    }
+    const usable = Math.min(slots, Math.ceil((plan.endOffset - comparedFrom) / 0.9) + 2);
     const expected = this.model.compact({
-      firstDirtyOffset: plan.firstDirtyOffset,
+      firstDirtyOffset: comparedFrom,
       bases,
       segments: plan.segments.length,
       keysMax: Math.max(1, Math.min(usable - 1, Math.floor(usable * 0.9))),

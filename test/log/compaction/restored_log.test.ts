@@ -3,11 +3,12 @@ import { test } from 'node:test';
 import { LogMachine, readAll } from '../log_machine.ts';
 import { append, compact, decodeBatches, encodeModelBatch, plainBatch, planAll } from './compaction_machine.ts';
 
-for (const [memory, keyBytesMax] of [
-  ['all keys', 4096],
-  ['one key', 40],
+for (const [what, keyBytesMax, checkpoint] of [
+  ['all keys fit', 4096, 7],
+  ['it is inside a batch', 4096, 5],
+  ['one key fits', 40, 7],
 ] as const) {
-  test(`deleted keys stay deleted if the files are less compacted than the checkpoint says, with memory for ${memory}`, () => {
+  test(`deleted keys stay deleted if the files are less compacted than the checkpoint says, and ${what}`, () => {
     const machine = new LogMachine(1);
     const log = machine.open({ gapsAllowed: true });
     const put = (keys: string[], value: string | null): void => {
@@ -20,7 +21,7 @@ for (const [memory, keyBytesMax] of [
     put(['a', 'b', 'c', 'kept'], 'old');
     put(['a', 'b'], null);
     put(['c'], null);
-    let cleanedTo = log.logEndOffset;
+    let cleanedTo: number = checkpoint;
     for (let run = 1; run <= 6; run++) {
       put(['last'], 'new');
       ({ cleanedTo } = compact(machine, log, planAll(machine, log, cleanedTo, { keyBytesMax })!, run * 10_000));
