@@ -63,7 +63,9 @@ function inOrderOfCreation(acls: readonly Acl[]): Acl[] {
 
 /** Deletes exactly these ACLs. Returns those that existed. */
 export async function deleteAcls(cluster: ClusterClient, acls: readonly Acl[]): Promise<{ acls: Acl[] }> {
-  const all = acls.map(codesOf).map((codes) => ({
+  // Permissions must go before their exceptions.
+  const ordered = inOrderOfCreation(acls.toReversed()).toReversed();
+  const all = ordered.map(codesOf).map((codes) => ({
     ...codes,
     resourceTypeFilter: codes.resourceType,
     resourceNameFilter: codes.resourceName,

@@ -1,9 +1,10 @@
 import { deepEqual, notEqual, ok, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
-import { aclKey, createAcls } from '../../src/admin/acls.ts';
+import { aclKey, createAcls, deleteAcls } from '../../src/admin/acls.ts';
 import type { ClusterClient } from '../../src/admin/cluster_client.ts';
 import { ErrorCode } from '../../src/protocol/errors.ts';
 import type { CreateAclsRequest } from '../../src/protocol/schema/30_create_acls.ts';
+import type { DeleteAclsRequest } from '../../src/protocol/schema/31_delete_acls.ts';
 
 const REST = { resourceType: 'group', pattern: 'literal', permission: 'allow', operation: 'read' } as const;
 const keyOf = (principal: string, resourceName: string, host = '*'): string =>
@@ -47,4 +48,18 @@ test('denials of other types of resources do not separate the ACLs of the cluste
   const ofCluster = { ...denial, resourceType: 'cluster', resourceName: 'kafka-cluster', operation: 'all' } as const;
   await createAcls(cluster, [{ ...ofCluster, principal: 'User:bob', permission: 'allow' }, ofCluster, denial]);
   deepEqual(created, ['User:eve', 'User:bob', 'User:eve']);
+});
+
+test('a permission is deleted before its denial', async () => {
+  const cluster = {
+    askAny: (_api: unknown, { filters }: DeleteAclsRequest) => ({
+      filterResults: filters.map((filter) => ({
+        errorCode: ErrorCode.NONE,
+        matchingAcls: [{ ...filter, errorCode: ErrorCode.NONE }],
+      })),
+    }),
+  } as unknown as ClusterClient;
+  const all = { ...REST, principal: 'User:bob', resourceName: '*', host: '*' };
+  const denial = { ...all, resourceName: 'secret', permission: 'deny' } as const;
+  deepEqual(await deleteAcls(cluster, [denial, all]), { acls: [all, denial] });
 });
