@@ -24,10 +24,10 @@ export function kafkaBrokers({ cluster }: Pick<MetadataImage, 'cluster'>): Broke
 }
 
 /**
- * Whether a broker is one of Apache Kafka. Older builds of Millrace have the same kind of incarnation id. But they list
+ * Whether a broker or controller is one of Apache Kafka. Older builds of Millrace have the same kind of incarnation id. But they list
  * their features in a fixed order, and Kafka in that of a hash table.
  */
-function isKafka(broker: Pick<BrokerImage, 'incarnationId' | 'features'>): boolean {
+export function isKafka(broker: Pick<BrokerImage, 'incarnationId' | 'features'>): boolean {
   return mayDestroyRecords(broker) && broker.features.map(({ name }) => name).join() !== FEATURES_OF_OLDER_BUILDS;
 }
 

@@ -4,7 +4,7 @@ import { METADATA_VERSION_OF } from '../metadata/features.ts';
 import {
   hasOnlineDirectory,
   isActive,
-  LOST_DIRECTORY,
+  isLost,
   mayDestroyRecords,
   UNASSIGNED_DIRECTORY,
   type RegisteredEndpoint,
@@ -163,7 +163,7 @@ export class Registration {
    */
   #isReplaced(brokerId: number, { state }: PartitionOfTopic, former: Uuid | undefined): boolean {
     // A broker also gives this id to a replica that is only offline, or on a slow disk.
-    if (former === LOST_DIRECTORY || this.#hasDirectory(brokerId, former)) return false;
+    if (isLost(former) || this.#hasDirectory(brokerId, former)) return false;
     return state.replicas.length > 1 && lastInSync(state).includes(brokerId);
   }
 

@@ -147,8 +147,13 @@ export function mayDestroyRecords(broker: Pick<BrokerImage, 'incarnationId'> | u
 /** Returns whether the log directory of a broker's replica is online, as far as the cluster knows. */
 export function hasOnlineDirectory(broker: Pick<BrokerImage, 'logDirectories'>, directory: Uuid): boolean {
   if (directory === UNASSIGNED_DIRECTORY || directory === MIGRATING_DIRECTORY) return true;
-  if (directory === LOST_DIRECTORY) return false;
+  if (isLost(directory)) return false;
   return broker.logDirectories.length === 0 || broker.logDirectories.includes(directory);
+}
+
+/** Whether the id says that a replica is offline, without naming its directory. */
+export function isLost(directory: Uuid | undefined): boolean {
+  return directory === LOST_DIRECTORY || directory === LOST_UNDER_KAFKA;
 }
 
 // Reserved directory ids (KIP-858). They describe the state of a replica and do not name a directory.
@@ -158,5 +163,7 @@ export function hasOnlineDirectory(broker: Pick<BrokerImage, 'logDirectories'>, 
 export const UNASSIGNED_DIRECTORY: Uuid = 'AAAAAAAAAAAAAAAAAAAAAA';
 /** The replica is in an offline log directory whose id is unknown. */
 export const LOST_DIRECTORY: Uuid = 'AAAAAAAAAAAAAAAAAAAAAQ';
+/** The same, for a controller of Apache Kafka. No broker can register the id 99, so all versions of both take it for offline. */
+export const LOST_UNDER_KAFKA: Uuid = 'AAAAAAAAAAAAAAAAAAAAYw';
 /** Older builds gave this id to replicas that predate directory ids. Give it to none: Kafka would not elect them. */
 export const MIGRATING_DIRECTORY: Uuid = 'AAAAAAAAAAAAAAAAAAAAAg';

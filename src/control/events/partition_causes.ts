@@ -1,5 +1,5 @@
 import { lastInSync, RECOVERING } from '../../controller/election_candidates.ts';
-import { LOST_DIRECTORY, MIGRATING_DIRECTORY, UNASSIGNED_DIRECTORY } from '../../metadata/cluster_image.ts';
+import { isLost, MIGRATING_DIRECTORY, UNASSIGNED_DIRECTORY } from '../../metadata/cluster_image.ts';
 import type { PartitionValues } from '../../shared-memory/partition_columns.ts';
 import type { Change } from './event_messages.ts';
 
@@ -74,14 +74,13 @@ function directoryChanges({ topic, partition, before, after }: PartitionChange):
   return after.replicas.flatMap((node, index): Change[] => {
     const [from, to] = [before.directories[before.replicas.indexOf(node)], after.directories[index]!];
     const isNew = from === undefined || from === UNASSIGNED_DIRECTORY || from === MIGRATING_DIRECTORY;
-    if (from === to || (isNew && to !== LOST_DIRECTORY)) return [];
-    const cause =
-      to === LOST_DIRECTORY
-        ? `broker ${node} reports that the replica is offline, or that its disk is full or slow`
-        : from === LOST_DIRECTORY
-          ? `broker ${node} reports that the replica works again`
-          : `broker ${node} has the replica in another log directory now`;
-    const [fromName, toName] = [from ?? null, to].map((id) => (id === LOST_DIRECTORY ? 'lost' : id));
+    if (from === to || (isNew && !isLost(to))) return [];
+    const cause = isLost(to)
+      ? `broker ${node} reports that the replica is offline, or that its disk is full or slow`
+      : isLost(from)
+        ? `broker ${node} reports that the replica works again`
+        : `broker ${node} has the replica in another log directory now`;
+    const [fromName, toName] = [from, to].map((id) => (isLost(id) ? 'lost' : (id ?? null)));
     return [{ kind: 'directory', subject: { topic, partition, node }, from: fromName!, to: toName!, cause }];
   });
 }

@@ -1,10 +1,13 @@
 import { ZERO_UUID, type Uuid } from '../../base/uuid.ts';
 import type { NodeConfig } from '../../config/node_config.ts';
+import { isKafka } from '../../controller/kafka_brokers.ts';
 import { formatDirectoryName } from '../../log/directory_name.ts';
 import {
   hasOnlineDirectory,
   isActive,
+  isLost,
   LOST_DIRECTORY,
+  LOST_UNDER_KAFKA,
   MIGRATING_DIRECTORY,
   UNASSIGNED_DIRECTORY,
   type BrokerImage,
@@ -16,6 +19,8 @@ import type { ThreadMemory } from '../../shared-memory/thread_memory.ts';
 import type { LogDirs } from '../../log-dirs/log_dirs.ts';
 import type { FoundLogs } from './found_logs.ts';
 import type { TopicConfigs } from './topic_configs.ts';
+
+type ActiveController = () => Pick<BrokerImage, 'incarnationId' | 'features'> | undefined;
 
 /** States of rows that have no log directory. */
 const WITHOUT_LOG: ReadonlySet<number> = new Set([replicaState.absent, replicaState.returned, replicaState.closing]);
@@ -33,6 +38,7 @@ export class ReplicaDirectories {
   readonly #memory: ThreadMemory;
   readonly #directories: LogDirs;
   readonly #topicConfigs: Pick<TopicConfigs, 'of'>;
+  readonly #activeController: ActiveController;
   /** Rows of partitions without a log in any directory that could be read. */
   readonly #withoutLog: ReadonlySet<number>;
   /** Directories that were online when the node registered the last time, and are not now. */
@@ -50,6 +56,7 @@ export class ReplicaDirectories {
     directories: LogDirs,
     withoutLog: ReadonlySet<number>,
     topicConfigs: Pick<TopicConfigs, 'of'>,
+    activeController: ActiveController,
   ) {
     this.#config = config;
     this.#image = image;
@@ -57,6 +64,7 @@ export class ReplicaDirectories {
     this.#directories = directories;
     this.#withoutLog = withoutLog;
     this.#topicConfigs = topicConfigs;
+    this.#activeController = activeController;
   }
 
   /**
@@ -114,7 +122,7 @@ export class ReplicaDirectories {
    * Returns the id of the directory in which this node has the replica at `slot`. Returns null if the metadata has it
    * already, if it is unknown, or if this node has no log of the partition.
    *
-   * A single log can fail although its directory works. If others can lead the partition, this returns `LOST_DIRECTORY`.
+   * A single log can fail although its directory works. If others can lead the partition, this reports the log as lost.
    * The controller then removes this replica from the ISR, and does not elect it before its log is back. A replica whose
    * disk is full, slow or hanging leaves the ISR in the same way.
    *
@@ -123,26 +131,34 @@ export class ReplicaDirectories {
    */
   assignmentOf(slot: number, state: PartitionState, isReview = false): Uuid | null {
     const recorded = this.#recordedFor(state);
+    const lost = recorded === LOST_UNDER_KAFKA || this.#isUnderKafka() ? LOST_UNDER_KAFKA : LOST_DIRECTORY;
     if (this.#withoutLog.has(slot) && this.#hasFailed) {
       if (isAssigned(recorded)) return null;
-      return this.#gone.length === 1 ? this.#gone[0]! : LOST_DIRECTORY;
+      return this.#gone.length === 1 ? this.#gone[0]! : lost;
     }
     if (!this.#memory.table.snapshot(slot, this.#row) || WITHOUT_LOG.has(this.#row.state)) return null;
     const { logDirectory } = this.#row;
     const { id } = this.#directories.all[logDirectory]!;
     const correction = id === recorded || id === ZERO_UUID ? null : id;
     if (this.#row.state === replicaState.offline) {
-      if (recorded === LOST_DIRECTORY) return null;
+      if (recorded === lost) return null;
       // The controller hears of a failed directory in another way. It must know which replicas are there, also new ones.
       if (this.#memory.logDirectories.isFailed(logDirectory)) return correction;
-      return this.#canOthersLead(state) ? LOST_DIRECTORY : null;
+      // Apache Kafka would not elect the last replica again when its log is back.
+      if (lost === LOST_UNDER_KAFKA && this.#othersInSync(state) === 0) return null;
+      return this.#canOthersLead(state) ? lost : null;
     }
     const unfit = this.#unfit.get(logDirectory);
     if (unfit === undefined) return correction;
     // A slow replica is better than none. One that hangs serves nobody.
     const isDispensable = this.#othersInSync(state) >= (unfit.isHanging ? 1 : this.#othersNeeded(state));
-    if (recorded === LOST_DIRECTORY) return isDispensable || unfit.isHanging ? null : correction;
-    return isDispensable && (isReview || state.leader === this.#config.nodeId) ? LOST_DIRECTORY : correction;
+    if (recorded === lost) return isDispensable || unfit.isHanging ? null : correction;
+    return isDispensable && (isReview || state.leader === this.#config.nodeId) ? lost : correction;
+  }
+
+  #isUnderKafka(): boolean {
+    const controller = this.#activeController();
+    return controller !== undefined && isKafka(controller);
   }
 
   /**
@@ -184,7 +200,7 @@ export class ReplicaDirectories {
   #missingFor(state: PartitionValues): readonly Uuid[] {
     const recorded = this.#recordedFor(state);
     const isThere = this.#directories.all.some(({ id }) => id === recorded);
-    const isKnown = isAssigned(recorded) && recorded !== LOST_DIRECTORY;
+    const isKnown = isAssigned(recorded) && !isLost(recorded);
     const candidates = !isKnown ? this.#gone : isThere ? [] : [recorded];
     return candidates.filter((id) => !this.#config.storage.lostDirectories.includes(id));
   }

@@ -5,7 +5,7 @@ import type { FoundLogs } from '../../../src/control/logs/found_logs.ts';
 import { ReplicaDirectories } from '../../../src/control/logs/replica_directories.ts';
 import { cleanShutdownName } from '../../../src/log/clean_shutdown.ts';
 import { parseDirectoryName } from '../../../src/log/directory_name.ts';
-import { LOST_DIRECTORY, UNASSIGNED_DIRECTORY } from '../../../src/metadata/cluster_image.ts';
+import { LOST_DIRECTORY, LOST_UNDER_KAFKA, UNASSIGNED_DIRECTORY } from '../../../src/metadata/cluster_image.ts';
 import { IGNORED_CHANGES } from '../../../src/metadata/metadata_changes.ts';
 import type { MetadataImage } from '../../../src/metadata/metadata_image.ts';
 import { DiskError, type Disk } from '../../../src/port/disk.ts';
@@ -180,6 +180,7 @@ test('a node that uses the node.id of another one is told so, and not to give up
       { all: [{ id: topicId(9), failure: null, path: '/own' }], placed: new Map() } as unknown as LogDirs,
       new Set([image.topicById(topicId(1))!.slotOf(0)]),
       SETTINGS,
+      () => undefined,
     );
     return directories.findMissing()!;
   };
@@ -206,6 +207,7 @@ test('the controller hears of a log that has failed alone, if others can lead it
     { all: [{ id: topicId(8), failure: null }] } as unknown as LogDirs,
     new Set(),
     SETTINGS,
+    () => undefined,
   );
   const assigned = (isr: number[], directory = topicId(8), eligibleLeaderReplicas: number[] = []) =>
     directories.assignmentOf(0, {
@@ -238,6 +240,7 @@ test('the node remembers that a partition was removed, because it must not lead 
     { all: [{ id: topicId(8), failure: null, path: '/own' }], placed: new Map() } as unknown as LogDirs,
     new Set([image.topicById(topicId(1))!.slotOf(0)]),
     SETTINGS,
+    () => undefined,
   );
   const foundLogs = (removed: string): FoundLogs => ({ hasVanished: (name: string) => name === removed }) as FoundLogs;
   assert.equal(directories.findVanished(foundLogs('other-0')), null);
@@ -251,6 +254,7 @@ test('a replica in an unfit directory leaves while two others are in sync, or on
   const topicConfig = { ...nodeConfig('node', roomySettings).topics.config, minInsyncReplicas: 1 };
   const broker = { isFenced: false, isInControlledShutdown: false, logDirectories: [] };
   const brokers = new Map([1, 2, 3, 4].map((id) => [id, { ...broker, isFenced: id === 4 }]));
+  const controller = { incarnationId: topicId(1), features: [] };
   const directories = new ReplicaDirectories(
     { nodeId: 2 } as unknown as NodeConfig,
     { cluster: { brokers }, index: { byId: () => ({ configs: new Map() }) } } as unknown as MetadataImage,
@@ -258,6 +262,7 @@ test('a replica in an unfit directory leaves while two others are in sync, or on
     { all: [{ id: topicId(8), failure: null }] } as unknown as LogDirs,
     new Set(),
     { of: () => topicConfig },
+    () => controller,
   );
   let isReview = false;
   const assigned = (isr: number[], leader = 2, directory = topicId(8), other = topicId(7)) =>
@@ -292,6 +297,10 @@ test('a replica in an unfit directory leaves while two others are in sync, or on
   assert.equal(assigned([1, 2]), LOST_DIRECTORY);
   assert.equal(assigned([2]), null, 'nobody else can lead');
   assert.equal(assigned([], -1, LOST_DIRECTORY), null, 'it could not serve anybody');
+  assert.equal(assigned([1], 1, LOST_UNDER_KAFKA), null, 'it was reported under an earlier controller');
+  controller.incarnationId = 'dAelGtOjRhKLeF5-HhuOTA';
+  assert.equal(assigned([1, 2]), LOST_UNDER_KAFKA);
+  assert.equal(assigned([1, 2], 2, LOST_DIRECTORY), LOST_UNDER_KAFKA, 'Apache Kafka takes that id for unassigned');
   directories.setUnfit(0, false);
   assert.equal(assigned([1, 3], 1, LOST_DIRECTORY), topicId(8));
 });
