@@ -125,8 +125,9 @@ export class CompactionTruth {
     const clean = found
       .flatMap(({ records }) => records)
       .filter(({ offset }) => offset >= startOffset && offset < this.cleanedOffset);
-    if (new Set(clean.map(({ key }) => key)).size < clean.length)
+    if (new Set(clean.map(({ key }) => key)).size < clean.length) {
       say(compactionRules.dirty, `below ${this.cleanedOffset}`);
+    }
     return findings;
   }
 

@@ -39,7 +39,7 @@ export const compactionBugs: readonly PlantedBug[] = [
   compactionBug('marker-dropped', 32, 'a marker goes before the batches of its transaction', /I7|I6/, () =>
     replaceMethod(TransactionFates.prototype, 'passedMarker', () => () => true),
   ),
-  compactionBug('aborted-records-count', 0, 'an aborted record replaces an older one', /I12/, () =>
+  compactionBug('aborted-records-count', 11, 'an aborted record replaces an older one', /I12/, () =>
     replaceMethod(TransactionFates.prototype, 'abortedAt', () => () => null),
   ),
   compactionBug('open-transactions-compacted', 10, 'records above the last stable offset are compacted', /I12/, () => {
