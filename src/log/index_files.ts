@@ -13,9 +13,8 @@ import {
   timeEntryRelativeOffset,
   timeEntryTimestamp,
 } from './index_entries.ts';
-import { relativeOffsetLimit } from './log_config.ts';
+import { relativeOffsetLimit, type LogConfig } from './log_config.ts';
 import { RECORDS_AT } from '../protocol/record_batch.ts';
-import type { LogConfig } from './log_config.ts';
 import { segmentPath } from './segment_names.ts';
 
 /**
@@ -155,6 +154,7 @@ export function hasReservedIndex(
   if (logBytes instanceof DiskError) return logBytes;
   if (!isTooLargeFor(logBytes)) return false;
   if (isTooLargeFor(segmentBytes)) return true;
+  // Lost batches could explain this size, but hardly a time index of the same size.
   const timeBytes = sizeOfFile(disk, segmentPath(directory, baseOffset, '.timeindex'));
   if (timeBytes instanceof DiskError) return timeBytes.code === 'ENOENT' ? false : timeBytes;
   return Math.abs(timeBytes - size) < timeEntryBytes;
