@@ -66,7 +66,7 @@ export class ReloadingContext {
   constructor(settings: TlsSettings, log: Log | null) {
     this.#settings = settings;
     this.#log = log;
-    this.#trustPath = settings.trust !== null && 'path' in settings.trust ? resolve(settings.trust.path) : null;
+    this.#trustPath = settings.trust !== null && 'path' in settings.trust ? comparablePath(settings.trust.path) : null;
     if (this.#trustPath !== null) sharedTrust ??= new SharedTrust();
   }
 
@@ -176,6 +176,14 @@ export class ReloadingContext {
       else this.#log?.warn('a TLS certificate expires soon; replace it', fields);
     }
   }
+}
+
+/** Returns an absolute path. A `..` behind a name stays, because that name may be a symbolic link to somewhere else. */
+function comparablePath(path: string): string {
+  const names = path.split('/').filter((name) => name !== '' && name !== '.');
+  const firstName = names.findIndex((name) => name !== '..');
+  if (!names.includes('..', firstName)) return resolve(path);
+  return [path.startsWith('/') ? '' : process.cwd(), ...names].join('/');
 }
 
 /** Returns why a new certificate is not valid now or for its use, or null. A fault that is in use does not hold up other changes. */

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
-import { relative } from 'node:path';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { basename, dirname, relative } from 'node:path';
 import { test } from 'node:test';
 import { Worker } from 'node:worker_threads';
 import { HandshakeQueue } from '../../../src/platform/network/handshake_queue.ts';
@@ -149,5 +149,19 @@ test('a relative and an absolute path share the last good content of a trust sto
   writeFileSync(path, fixture('middle.pem'));
   trusting(path).current();
   writeFileSync(path, 'damaged');
+  assert.equal((reloading.current() as TlsContext).trusted!.length, 1);
+});
+
+test('a path with .. behind a symbolic link does not get the content of another trust store', (t) => {
+  const narrow = fileWith(t, fixture('middle.pem'));
+  const wide = fileWith(t, Buffer.concat(['root.pem', 'middle.pem'].map(fixture)));
+  mkdirSync(`${dirname(narrow)}/bin`);
+  symlinkSync(`${dirname(narrow)}/bin`, `${dirname(wide)}/bin`);
+  const trusting = (path: string) =>
+    new ReloadingContext(settings({ trust: { path, type: 'PEM', password: null } }), null);
+  const reloading = trusting(`${dirname(wide)}/bin/../${basename(narrow)}`);
+  reloading.current();
+  trusting(wide).current();
+  writeFileSync(narrow, 'damaged');
   assert.equal((reloading.current() as TlsContext).trusted!.length, 1);
 });
