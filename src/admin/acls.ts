@@ -63,8 +63,9 @@ function inOrderOfCreation(acls: readonly Acl[]): Acl[] {
 
 /** Deletes exactly these ACLs. Returns those that existed. */
 export async function deleteAcls(cluster: ClusterClient, acls: readonly Acl[]): Promise<{ acls: Acl[] }> {
-  // Permissions must go before their exceptions.
-  const ordered = inOrderOfCreation(acls.toReversed()).toReversed();
+  // Permissions go before their exceptions. The ACLs of the cluster go last, because they give the right to delete.
+  const rankOf = (acl: Acl): number => (acl.resourceType === 'cluster' ? 2 : 0) + (acl.permission === 'deny' ? 1 : 0);
+  const ordered = acls.toSorted((one, other) => rankOf(one) - rankOf(other));
   const all = ordered.map(codesOf).map((codes) => ({
     ...codes,
     resourceTypeFilter: codes.resourceType,

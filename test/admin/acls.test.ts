@@ -50,7 +50,7 @@ test('denials of other types of resources do not separate the ACLs of the cluste
   deepEqual(created, ['User:eve', 'User:bob', 'User:eve']);
 });
 
-test('a permission is deleted before its denial', async () => {
+test('a permission is deleted before its denial, and the ACLs of the cluster last', async () => {
   const cluster = {
     askAny: (_api: unknown, { filters }: DeleteAclsRequest) => ({
       filterResults: filters.map((filter) => ({
@@ -62,4 +62,6 @@ test('a permission is deleted before its denial', async () => {
   const all = { ...REST, principal: 'User:bob', resourceName: '*', host: '*' };
   const denial = { ...all, resourceName: 'secret', permission: 'deny' } as const;
   deepEqual(await deleteAcls(cluster, [denial, all]), { acls: [all, denial] });
+  const own = { ...all, resourceType: 'cluster', resourceName: 'kafka-cluster', operation: 'alter' } as const;
+  deepEqual(await deleteAcls(cluster, [denial, own, all]), { acls: [all, denial, own] });
 });
