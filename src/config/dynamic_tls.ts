@@ -50,8 +50,10 @@ export function dynamicTlsProblem(
   after: DynamicConfigs,
   network: Pick<Network, 'checkTls'>,
 ): string | null {
-  const changed = [...after.node.keys()].filter((name) => before.node.get(name) !== after.node.get(name));
-  const fixed = changed.find((name) => needsStartFile(config, name));
+  const changedIn = (layer: 'node' | 'cluster'): string[] =>
+    [...after[layer].keys()].filter((name) => before[layer].get(name) !== after[layer].get(name));
+  const changed = changedIn('node');
+  const fixed = [...changed, ...changedIn('cluster')].find((name) => needsStartFile(config, name));
   if (fixed !== undefined) return `${fixed} cannot change at run time; change the start file and restart the node`;
   const { toBrokers, toControllers } = config.links;
   for (const written of tlsOfNode(config)) {

@@ -246,3 +246,14 @@ test('a listener that asks for a login which its protocol lacks causes a warning
   assert.equal(warningsOf('controller.ssl.client.auth=none'), '');
   assert.equal(warningsOf('b.ssl.client.auth=required'), '');
 });
+
+test('a config that counts only in the start file cannot be set for all brokers', () => {
+  const config = resolveNode(FILE);
+  const network = { checkTls: () => null };
+  for (const key of ['a.ssl.principal.mapping.rules', 'b.plain.connections.max.reauth.ms']) {
+    const stored = { cluster: new Map([[`listener.name.${key}`, '1']]), node: new Map() };
+    assert.match(dynamicTlsProblem(config, dynamic({}), stored, network)!, /cannot change at run time/);
+    assert.equal(dynamicTlsProblem(config, stored, stored, network), null);
+    assert.equal(dynamicTlsProblem(config, stored, dynamic({}), network), null);
+  }
+});
