@@ -27,6 +27,7 @@ import {
   RECORD_COUNT_AT,
   recordCountOf,
   RECORDS_AT,
+  TRANSACTIONAL_BIT,
 } from '../../protocol/record_batch.ts';
 import type { RecordWalker } from '../../protocol/records.ts';
 import { batchIsPastHorizon, batchLeaderEpoch, writeInt64 } from '../batch_header.ts';
@@ -251,15 +252,22 @@ export class BatchFilter {
    * passed. A marker then stays whole, because a scan of the log learns nothing from an empty one.
    *
    * The first header of each leader epoch stays too. A copy of the log learns only from it where the epoch before has ended,
-   * and must tell that to returning replicas once it leads.
+   * and must tell that to returning replicas once it leads. Such a header leaves its transaction. Other replicas can lack both
+   * it and its marker for ever, so a copy that continues from one of them would never see the transaction end.
    */
   #empty(view: DataView, at: number): BatchFate {
     const isNeeded = this.#isLastProducerBatch(view, at) || lastOffsetOf(view, at) + 1 === this.#choice.lastSegmentEnd;
     const keepsHorizon = this.#isLastExpired(view, at);
     if (!isNeeded && !keepsHorizon && !this.#beginsEpoch) return 'removed';
-    if (recordCountOf(view, at) === 0 || isControl(view, at)) return 'same';
+    const leavesTransaction = !isNeeded && !keepsHorizon && isTransactional(view, at);
+    if (isControl(view, at) || (recordCountOf(view, at) === 0 && !leavesTransaction)) return 'same';
     const output = this.output.clear();
     this.#putHeader(view, at, attributesOf(view, at) & ~(CODEC_MASK | (keepsHorizon ? 0 : DELETE_HORIZON_BIT)));
+    if (leavesTransaction) {
+      output.view.setInt16(ATTRIBUTES_AT, attributesOf(output.view, 0) & ~TRANSACTIONAL_BIT);
+      // The producer's id, epoch and sequence number become -1.
+      output.bytes.fill(0xff, PRODUCER_ID_AT, RECORD_COUNT_AT);
+    }
     // The horizon 0 has passed on every clock.
     writeInt64(output.view, BASE_TIMESTAMP_AT, keepsHorizon ? 0 : NO_TIMESTAMP);
     this.#finish(0);

@@ -54,3 +54,22 @@ test('tombstones and markers whose time has come stay too while a replica is awa
   assert.deepEqual(run(20_000, true).offsets, [1, 3, 5]);
   assert.deepEqual(run(20_000, false).offsets, [3, 5]);
 });
+
+test('I7: a header that stays only for its leader epoch opens no transaction in a copy of the log', () => {
+  const machine = new LogMachine(1);
+  const log = machine.open({ gapsAllowed: true });
+  writeRecord(machine, log, 7);
+  writeMarker(machine, log, 7, true);
+  log.producers.highWatermarkMoved(log.logEndOffset);
+  assert.equal(log.roll(), null);
+  const copyHeader = () => {
+    compact(machine, log, planAll(machine, log, -1, { latestLeaderEpoch: 1 })!);
+    const other = new LogMachine(2);
+    const copy = other.open({ gapsAllowed: true });
+    append(other, copy, [readAll(machine, machine.reader(), 0).slice(0, RECORDS_AT)]);
+    return { producers: copy.producers.count, stableEnd: copy.lastStableOffset(copy.logEndOffset) };
+  };
+  assert.deepEqual(copyHeader(), { producers: 1, stableEnd: 0 }, 'the last batch of a producer keeps its fields');
+  log.producers.state.clear(log.logEndOffset);
+  assert.deepEqual(copyHeader(), { producers: 0, stableEnd: 1 });
+});
