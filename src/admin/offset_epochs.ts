@@ -4,7 +4,7 @@ import {
   offsetForLeaderEpochRequest,
   offsetForLeaderEpochResponse,
 } from '../protocol/schema/23_offset_for_leader_epoch.ts';
-import { accepted, AdminError, rejectionOf } from './admin_error.ts';
+import { accepted, AdminError, orFailure, rejectionOf } from './admin_error.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { listOffsets } from './offsets.ts';
 import {
@@ -47,10 +47,13 @@ interface Search extends Position {
  * Returns the leader epoch of the record before each offset, by `partitionName`. With it, a consumer notices that an unclean
  * election has replaced that record (KIP-320). The start of a log gets the log's first epoch. A partition is left out if its
  * offset is 0 or outside the log, or if its leader does not tell.
+ *
+ * @param needsLeaders whether to reject instead while a leader is unavailable or in another epoch
  */
 export async function epochsBefore(
   cluster: ClusterClient,
   positions: readonly Position[],
+  needsLeaders = false,
 ): Promise<Map<string, number>> {
   if (positions.length === 0) return new Map();
   const wanted = new Map(positions.map((one) => [partitionName(one), one]));
@@ -58,7 +61,10 @@ export async function epochsBefore(
   const searches = metadata.topics.flatMap(({ name, partitions }) =>
     partitions.flatMap(({ partitionIndex, leaderId, leaderEpoch }): Search[] => {
       const one = wanted.get(`${name}-${partitionIndex}`);
-      return one === undefined || leaderId < 0 ? [] : [searchOf(one, leaderId, leaderEpoch)];
+      if (one === undefined) return [];
+      if (leaderId < 0 && needsLeaders) throw new AdminError('unavailable', `${partitionName(one)} has no leader`);
+      const currentLeaderEpoch = needsLeaders ? leaderEpoch : -1;
+      return leaderId < 0 ? [] : [{ ...searchOf(one, leaderId, leaderEpoch), currentLeaderEpoch }];
     }),
   );
   const ended = await succeeding(cluster, searches);
@@ -66,7 +72,12 @@ export async function epochsBefore(
   const { offsets: starts } = await listOffsets(cluster, ended, 'earliest', metadata);
   const known = ended.filter(({ offset }, at) => offset > (starts[at]!.offset ?? Infinity));
   const atStart = ended.filter(({ offset }, at) => offset > 0 && offset === starts[at]!.offset);
-  const firsts = await succeeding(cluster, atStart.map(searchOfFirstEpoch));
+  const firstSearches = atStart.map(searchOfFirstEpoch);
+  const firsts = await succeeding(cluster, firstSearches);
+  const failures = [...searches, ...firstSearches].map(({ failure }) => failure);
+  for (const failure of [...failures, ...starts.map(({ error }) => error)]) {
+    if (needsLeaders && failure?.kind === 'unavailable') throw failure;
+  }
   return new Map([...known, ...firsts].map((one) => [partitionName(one), one.found]));
 }
 
@@ -205,7 +216,12 @@ function searchOfFirstEpoch(search: Search): Search {
 /** Runs searches, and returns those that have found an epoch. */
 async function succeeding(cluster: ClusterClient, searches: readonly Search[]): Promise<Search[]> {
   const led = Map.groupBy(searches, ({ leaderId }) => leaderId);
-  await cluster.gather(led.keys(), (nodeId) => narrow(cluster, nodeId, led.get(nodeId)!));
+  await cluster.gather(led.keys(), async (nodeId) => {
+    const failure = await orFailure(narrow(cluster, nodeId, led.get(nodeId)!));
+    if (!(failure instanceof AdminError)) return;
+    for (const search of led.get(nodeId)!) search.failure = failure;
+    throw failure;
+  });
   return searches.filter(hasSucceeded);
 }
 

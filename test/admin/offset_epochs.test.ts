@@ -97,3 +97,12 @@ test('old metadata does not hide a cut by a leader that has restarted', async ()
   Object.assign(old.topics[0]!.partitions[0]!, { leaderEpoch: 5 });
   await rejects(findCuts(cluster, commits, old), { kind: 'unavailable' });
 });
+
+test('a reader does not go without an epoch because of an election or old metadata', async () => {
+  const ranges = [{ topic: 't', partition: 0, offset: 30, endOffset: Infinity }];
+  await rejects(withEpochs(clusterOf(5), ranges, true), { kind: 'unavailable' });
+  const cluster = clusterOf();
+  const old = await cluster.metadata(['t']);
+  Object.assign(old.topics[0]!.partitions[0]!, { leaderEpoch: 2 });
+  await rejects(withEpochs(Object.assign(cluster, { metadata: () => old }), ranges, true), { kind: 'unavailable' });
+});

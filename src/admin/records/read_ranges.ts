@@ -63,10 +63,14 @@ export async function rangesOf(
 }
 
 /** Gives an epoch to the ranges without one, so that a reader notices a cut of the log even before its first record. */
-export async function withEpochs(cluster: ClusterClient, ranges: ReadRange[]): Promise<ReadRange[]> {
+export async function withEpochs(
+  cluster: ClusterClient,
+  ranges: ReadRange[],
+  needsLeaders = false,
+): Promise<ReadRange[]> {
   const lacking = ranges.filter(({ offset, lastEpoch = -1 }) => offset > 0 && lastEpoch < 0);
   if (lacking.length === 0) return ranges;
-  const epochs = await epochsBefore(cluster, lacking);
+  const epochs = await epochsBefore(cluster, lacking, needsLeaders);
   return ranges.map((range) => ({ ...range, lastEpoch: epochs.get(partitionName(range)) ?? range.lastEpoch ?? -1 }));
 }
 

@@ -218,7 +218,7 @@ export class RecordReader implements Disposable {
       else if ((range.lastEpoch ?? -1) >= 0) range.lastEpoch = -1;
       else throw new AdminError('invalid', `partition ${partitionName(range)} ends before offset ${range.offset}`);
     }
-    const epochs = await epochsBefore(this.#cluster, skips);
+    const epochs = await epochsBefore(this.#cluster, skips, true);
     for (const { range, offset } of skips) {
       // A fetch from a new leader may have moved the range meanwhile.
       if (range.offset >= offset) continue;

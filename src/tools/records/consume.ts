@@ -242,6 +242,7 @@ function findRanges(
     return withEpochs(
       cluster,
       ranges.map((range, at) => ({ ...range, ...committed[at] })),
+      true,
     );
   }, patienceMs);
 }
