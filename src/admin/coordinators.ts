@@ -14,12 +14,15 @@ type Coordinated = keyof typeof KEY_TYPES;
 export async function findCoordinator(cluster: ClusterClient, kind: Coordinated, key: string): Promise<number> {
   withinLimit(key, `the id of the ${kind}`);
   const response = await cluster.askAny(FIND_COORDINATOR, requestFor(kind, key));
-  const found = accepted(response.coordinators[0] ?? response, `${kind} ${key}`);
+  const found = accepted(response.coordinators[0] ?? response, `${kind} ${key}`, 'Describe');
   cluster.learn(found.nodeId, found);
   return found.nodeId;
 }
 
-/** Rejects as unavailable while another broker takes itself for the coordinator. One of the two then has old offsets. */
+/**
+ * Rejects as unavailable while another broker may take itself for the coordinator. One of the two then has old offsets.
+ * A silent broker counts if another one names it.
+ */
 export async function checkOnlyCoordinator(
   cluster: ClusterClient,
   coordinator: number,
@@ -28,12 +31,15 @@ export async function checkOnlyCoordinator(
   const views = await viewsOf(cluster, (fork, nodeId) =>
     fork.ask(nodeId, FIND_COORDINATOR, requestFor('group', groupId)),
   );
+  const silent = new Set((await cluster.metadata([])).brokers.map(({ nodeId }) => nodeId));
+  for (const { nodeId } of views) silent.delete(nodeId);
   for (const { nodeId, view } of views) {
     const found = view.coordinators[0] ?? view;
-    if (nodeId === coordinator || found.errorCode !== ErrorCode.NONE || found.nodeId !== nodeId) continue;
+    if (found.errorCode !== ErrorCode.NONE || found.nodeId === coordinator) continue;
+    if (found.nodeId !== nodeId && !silent.has(found.nodeId)) continue;
     throw new AdminError(
       'unavailable',
-      `group ${groupId} has moved between brokers ${coordinator} and ${nodeId}, and not all brokers know that yet`,
+      `group ${groupId} has moved between brokers ${coordinator} and ${found.nodeId}, and not all brokers know that yet`,
     );
   }
 }

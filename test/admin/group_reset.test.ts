@@ -182,3 +182,13 @@ test('no reset takes its topics from a former coordinator', async () => {
   await rejects(planReset(cluster, { id: 'g', to: { kind: 'earliest' } }), /has moved/);
   await rejects(planReset(cluster, { id: 'g', to: { kind: 'shift', by: 1 }, topics: [{ topic: 't' }] }), /has moved/);
 });
+
+test('no reset goes by a former coordinator while its successor is silent', async () => {
+  const cluster = clusterOf(20n, -1);
+  const view = { ...(await cluster.metadata([])), brokers: [1, 2, 3].map((nodeId) => ({ nodeId })) };
+  const ask = (asked: number) =>
+    asked === 3 ? new Promise(() => {}) : { coordinators: [{ errorCode: 0, nodeId: asked === 2 ? 3 : 1 }] };
+  const fork = () => ({ ask, metadataAt: () => view, pause() {}, [Symbol.dispose]() {} });
+  Object.assign(cluster, { metadata: () => view, fork });
+  await rejects(planReset(cluster, { id: 'g', to: { kind: 'earliest' } }), /between brokers 1 and 3/);
+});
