@@ -7,6 +7,7 @@ import { topicConfigs } from './configs.ts';
 import { askEach } from './live/own_apis.ts';
 import { listLogDirs } from './log_dirs.ts';
 import { withoutMoves } from './moves/reassignments.ts';
+import { withoutOfflineLeaders } from './newest_leaders.ts';
 import { existingTopics, mayHideTopics, partitionsOf, partitionsText, type PartitionState } from './partitions.ts';
 import { describeQuorum } from './quorum.ts';
 
@@ -26,7 +27,7 @@ interface ClusterHealth {
 /** Checks brokers, log directories, partitions and the quorum. Only Millrace also tells of ailments such as a full disk. */
 export async function checkHealth(cluster: ClusterClient): Promise<ClusterHealth> {
   const brokers = await registeredBrokers(cluster);
-  const partitions = (await existingTopics(cluster, null)).flatMap(partitionsOf);
+  const partitions = await withoutOfflineLeaders(cluster, (await existingTopics(cluster, null)).flatMap(partitionsOf));
   const isPartial = await mayHideTopics(cluster);
   const offline = partitions.filter(({ leader }) => leader === null);
   const incomplete = partitions.filter(({ leader, isr, replicas }) => leader !== null && isr.length < replicas.length);

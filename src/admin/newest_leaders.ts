@@ -1,5 +1,6 @@
 import type { MetadataResponse } from '../protocol/schema/03_metadata.ts';
 import type { ClusterClient } from './cluster_client.ts';
+import { partitionName, partitionsOf, type PartitionState } from './partitions.ts';
 
 /**
  * Returns the topics of a response with the newest leaders that any of their brokers knows. A broker that is cut off from the
@@ -31,4 +32,20 @@ export async function withNewestLeaders(
     }
     return { ...topic, partitions: [...newest.values()] };
   });
+}
+
+/** Returns the partitions, without a leader where its log is offline. If no other replica is in sync, only that broker tells so. */
+export async function withoutOfflineLeaders(
+  cluster: ClusterClient,
+  partitions: readonly PartitionState[],
+): Promise<PartitionState[]> {
+  const alone = partitions.filter(({ leader, isr }) => leader !== null && isr.length === 1);
+  const led = Map.groupBy(alone, ({ leader }) => leader!);
+  const offline = new Set<PartitionState>();
+  await cluster.gather(led.keys(), async (nodeId) => {
+    const { topics } = await cluster.metadataAt(nodeId, [...new Set(led.get(nodeId)!.map(({ topic }) => topic))]);
+    const leaders = new Map(topics.flatMap(partitionsOf).map((one) => [partitionName(one), one.leader]));
+    for (const one of led.get(nodeId)!) if (leaders.get(partitionName(one)) === null) offline.add(one);
+  });
+  return partitions.map((one) => (offline.has(one) ? { ...one, leader: null } : one));
 }

@@ -3,6 +3,7 @@ import { brokerAmong, fencedNodes, registeredBrokers, type RegisteredBroker } fr
 import type { ClusterClient } from '../cluster_client.ts';
 import { cordonedBrokers, replicaSizes } from '../log_dirs.ts';
 import { listMembers } from '../members.ts';
+import { withoutOfflineLeaders } from '../newest_leaders.ts';
 import { existingTopics, partitionName, partitionsOf, partitionsText, type PartitionState } from '../partitions.ts';
 import type { MissingNode } from '../shapes/common.ts';
 import type { Assignment, MoveGoal, MovePlan, PartitionOutcomes } from '../shapes/reassignments.ts';
@@ -21,7 +22,8 @@ export async function planMoves(cluster: ClusterClient, goal: MoveGoal): Promise
     agreeing = await cluster.retrying(() => checkViewsAgree(cluster, goal.nodeIds));
   }
   const brokers = await registeredBrokers(cluster);
-  const partitions = (await existingTopics(cluster, topicsOf(goal))).flatMap(partitionsOf);
+  const topics = await existingTopics(cluster, topicsOf(goal));
+  const partitions = await withoutOfflineLeaders(cluster, topics.flatMap(partitionsOf));
   const racks = new Map(brokers.map(({ nodeId, rack }) => [nodeId, rack]));
   const receivers = await receiversOf(cluster, brokers, partitions, goal);
   const cordoned = goal.kind === 'assign' ? [] : await cordonedBrokers(cluster, receivers);
@@ -75,7 +77,8 @@ export async function startMoves(
     cluster,
     assignments.map(({ topic }) => topic),
   );
-  const moves = checkedMoves(assignments, topics.flatMap(partitionsOf), await registeredBrokers(cluster));
+  const partitions = await withoutOfflineLeaders(cluster, topics.flatMap(partitionsOf));
+  const moves = checkedMoves(assignments, partitions, await registeredBrokers(cluster));
   const removals = moves.filter(onlyRemoves);
   if (removals.length > 0) checkSurvivors(removals, (await replicaSizes(cluster, removals)).missing);
   return alterReassignments(cluster, moves, ({ to }) => to);

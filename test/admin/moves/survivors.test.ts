@@ -97,3 +97,13 @@ test('a drain warns if two brokers agree, but a third is silent', async () => {
   const { warnings } = await planMoves(cluster, { kind: 'drain', nodeIds: [1] });
   match(String(warnings), /broker 3 could not be asked, so the plan may miss new partitions/);
 });
+
+test('a partition does not move if only its leader knows that its log is offline', async () => {
+  const states = [{ partitionIndex: 0, leaderId: -1, replicaNodes: [1, 2], isrNodes: [1] }];
+  const cluster = Object.assign(clusterWithSilentBroker([1]), {
+    metadataAt: () => ({ topics: [{ name: 't', partitions: states }] }),
+  });
+  const partitions = [{ topic: 't', partition: 0, replicas: [1] }];
+  await rejects(planMoves(cluster, { kind: 'assign', partitions }), /has no leader/);
+  await rejects(startMoves(cluster, partitions), /has no leader/);
+});
