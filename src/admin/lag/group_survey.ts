@@ -107,9 +107,9 @@ export class GroupSurvey {
     const { ends, missing: missingEnds } = await endsOf(cluster, partitions, { topics });
     const leaders = this.#learnLeaders({ topics }, ends);
     const topicIds = new Map(Array.from(this.#topicsById.values(), ({ name, id }) => [name, id]));
-    const cuts = await cutsOf(cluster, groups, { topics }, ends);
+    const { cuts, missing: missingCuts } = await cutsOf(cluster, groups, { topics }, ends);
     const measured = await this.#meter.measure(groups.map((group) => committedGroupOf(group, topicIds, cuts)));
-    const missing = distinctNodes(missingEnds, ...leaders.map((leader) => leader.missing));
+    const missing = distinctNodes(missingEnds, missingCuts, ...leaders.map((leader) => leader.missing));
     const details = groups.map(({ group, rows }, at) => {
       for (const [name, row] of rows) {
         row.startOffset = ends.get(name)?.logStartOffset ?? null;
@@ -199,14 +199,22 @@ async function cutsOf(
   groups: readonly Unmeasured[],
   { topics }: Topics,
   ends: ReadonlyMap<string, LogEnds>,
-): Promise<Cuts> {
+): Promise<{ cuts: Cuts; missing: MissingNode[] }> {
   const states = partitionStates(topics);
   const older = groups
     .flatMap(({ group, offsets }) => (group.state === 'Empty' ? offsets : []))
     .filter((one) => one.committed <= (ends.get(partitionName(one))?.highWatermark ?? -1))
     .filter((one) => one.leaderEpoch >= 0 && one.leaderEpoch < (states.get(partitionName(one))?.leaderEpoch ?? -1));
-  const cuts = await orFailure(findCuts(cluster, older, { topics }));
-  return cuts instanceof AdminError ? new Map(older.map((one) => [one, null])) : cuts;
+  const cuts = new Map<CommittedOffset, Cut | null>();
+  const missing: MissingNode[] = [];
+  for (const [nodeId, led] of Map.groupBy(older, (one) => states.get(partitionName(one))!.leaderId)) {
+    const found = await orFailure(findCuts(cluster, led, { topics }));
+    if (found instanceof AdminError) {
+      missing.push({ nodeId, why: found.message });
+      for (const one of led) cuts.set(one, null);
+    } else for (const [one, cut] of found) cuts.set(one, cut);
+  }
+  return { cuts, missing };
 }
 
 function committedGroupOf(

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { ClusterClient } from '../../../src/admin/cluster_client.ts';
 import { GroupSurvey } from '../../../src/admin/lag/group_survey.ts';
 import { createClock } from '../../../src/platform/clock.ts';
+import { ErrorCode } from '../../../src/protocol/errors.ts';
 import type { Message } from '../../../src/protocol/schema_language.ts';
 import { Fields } from '../../processes/wire.ts';
 
@@ -31,5 +32,31 @@ test('a group gets few rows for assigned partitions that the metadata lacks, and
   deepEqual(
     Array.from(rows, ([topic, { length }]) => `${topic} ${length}`),
     ['hidden 1000', 't 1'],
+  );
+});
+
+test('a leader that does not tell where its log was cut is named as missing', async () => {
+  const topicsWith = (fields: object) => [
+    { name: 't', topic: 't', errorCode: 0, partitions: [{ partition: 0, partitionIndex: 0, errorCode: 0, ...fields }] },
+  ];
+  const responses: Record<string, object> = {
+    DescribeGroupsRequest: { groups: [{ groupId: 'g', errorCode: 0, groupState: 'Empty', members: [] }] },
+    OffsetFetchRequest: {
+      groups: [{ groupId: 'g', errorCode: 0, topics: topicsWith({ committed: 5n, leaderEpoch: 0 }) }],
+    },
+    ListOffsetsRequest: { topics: topicsWith({ offset: 9 }) },
+    OffsetForLeaderEpochRequest: { topics: topicsWith({ errorCode: ErrorCode.UNKNOWN_LEADER_EPOCH }) },
+  };
+  const parts = {
+    options: { clock: createClock(), kernels: {} },
+    versionsOf: () => ({ lists: () => true }),
+    metadata: () => ({ topics: topicsWith({ leaderId: 2, leaderEpoch: 1 }) }),
+    ask: (_: number, { request }: { request: Message }) => Promise.resolve(responses[request.name]),
+  };
+  const survey = new GroupSurvey(Object.setPrototypeOf(parts, ClusterClient.prototype) as ClusterClient, 'bounded');
+  const { missing } = await survey.describe([{ id: 'g', state: '', type: '', protocolType: '', coordinator: 1 }]);
+  deepEqual(
+    missing.map(({ nodeId }) => nodeId),
+    [2],
   );
 });
