@@ -37,7 +37,8 @@ export function rejectionOf(
   const kind = KINDS.find(([, names]) => names.test(name))?.[0] ?? 'invalid';
   const resource = /^(TOPIC|GROUP|CLUSTER)_AUTHORIZATION_FAILED$/.exec(name)?.[1]?.toLowerCase();
   const denial = needed && resource && `This needs the permission ${needed} on the ${resource}`;
-  const why = (denial || told || errorMessage(errorCode)).replace(/\.$/, '');
+  const advice = name.endsWith('_LEADER_EPOCH') && 'Not all brokers know its latest leader epoch yet; try again';
+  const why = (denial || told || advice || errorMessage(errorCode)).replace(/\.$/, '');
   return new AdminError(kind, `${subject}: ${why} (${name})`, errorCode);
 }
 

@@ -148,7 +148,8 @@ export function deleteOffsets(
 ): Promise<void> {
   const topics = byTopic(partitions, ({ partition }) => ({ partitionIndex: partition }));
   return changeAtCoordinator(cluster, 'group', id, async (nodeId) => {
-    checkPartitions(id, accepted(await cluster.ask(nodeId, OFFSET_DELETE, { groupId: id, topics }), `group ${id}`));
+    const response = await cluster.ask(nodeId, OFFSET_DELETE, { groupId: id, topics });
+    checkPartitions(id, accepted(response, `group ${id}`, 'Delete'));
   });
 }
 

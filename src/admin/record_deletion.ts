@@ -154,7 +154,9 @@ async function deleteOnce(
           );
     if (response instanceof AdminError) {
       for (const { partition } of led) {
-        failures.set(partition, new AdminError(response.kind, `${topic}-${partition}: ${response.message}`));
+        const name = partitionName({ topic, partition });
+        const why = response.message.startsWith(`${name}: `) ? response.message : `${name}: ${response.message}`;
+        failures.set(partition, new AdminError(response.kind, why));
       }
       return;
     }

@@ -1,7 +1,7 @@
 import { deepEqual, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ClusterClient } from '../../src/admin/cluster_client.ts';
-import { fetchOffsets, setOffsets } from '../../src/admin/group_offsets.ts';
+import { deleteOffsets, fetchOffsets, setOffsets } from '../../src/admin/group_offsets.ts';
 import { ByteReader } from '../../src/base/bytes.ts';
 import { codecOf } from '../../src/protocol/codec.ts';
 import { ErrorCode } from '../../src/protocol/errors.ts';
@@ -85,4 +85,14 @@ test('a planned offset does not reach a topic that is created again just before 
     setOffsets(cluster as unknown as ClusterClient, { id: 'g', offsets }),
     /0 of 1 .* t-0: .*UNKNOWN_TOPIC_ID/,
   );
+});
+
+test('a denied deletion of offsets names the permission', async () => {
+  const cluster = {
+    retrying: (work: () => unknown) => work(),
+    learn() {},
+    askAny: () => ({ coordinators: [{ errorCode: 0 }] }),
+    ask: () => ({ errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED }),
+  };
+  await rejects(deleteOffsets(cluster as unknown as ClusterClient, 'g', []), /permission Delete on the group/);
 });

@@ -83,3 +83,15 @@ test('a deletion follows a new leader, unless its log was cut', async () => {
   deepEqual(cut.asked, [1]);
   match(String(cut.error), /were lost.*may still take effect/);
 });
+
+test('a deletion with old metadata names its partition once, and says what to do', async () => {
+  const states = [{ partitionIndex: 0, leaderId: 1, leaderEpoch: 0, replicaNodes: [1], isrNodes: [1] }];
+  const metadata = () => ({ topics: [{ name: 't', errorCode: 0, topicId: 'id', partitions: states }] });
+  const ask = () => ({
+    topics: [{ topic: 't', partitions: [{ partition: 0, errorCode: ErrorCode.FENCED_LEADER_EPOCH }] }],
+  });
+  const cluster = { options: {}, retrying, metadata, ask } as unknown as ClusterClient;
+  const partitions = [{ partition: 0, startOffset: 0, newStartOffset: 5, endOffset: 5, leaderEpoch: 0, error: null }];
+  const done = await deleteRecords(cluster, { topic: 't', topicId: 'id', partitions, dryRun: true });
+  match(String(done.partitions[0]!.error), /^t-0: Not all brokers .*try again/);
+});
