@@ -131,7 +131,7 @@ export class ReplicaDirectories {
    */
   assignmentOf(slot: number, state: PartitionState, isReview = false): Uuid | null {
     const recorded = this.#recordedFor(state);
-    const lost = recorded === LOST_UNDER_KAFKA || this.#isUnderKafka() ? LOST_UNDER_KAFKA : LOST_DIRECTORY;
+    const lost = recorded === LOST_UNDER_KAFKA || this.isUnderKafka ? LOST_UNDER_KAFKA : LOST_DIRECTORY;
     if (this.#withoutLog.has(slot) && this.#hasFailed) {
       if (isAssigned(recorded)) return null;
       return this.#gone.length === 1 ? this.#gone[0]! : lost;
@@ -144,10 +144,13 @@ export class ReplicaDirectories {
       if (recorded === lost) return null;
       // The controller hears of a failed directory in another way. It must know which replicas are there, also new ones.
       if (this.#memory.logDirectories.isFailed(logDirectory)) return correction;
-      // Apache Kafka would not elect the last replica again when its log is back.
-      if (lost === LOST_UNDER_KAFKA && this.#othersInSync(state) === 0) return null;
+      // Under Apache Kafka, the last leader waits for its log. Another offline replica must never become the last leader,
+      // because Kafka elects that one even when it returns empty.
+      const isLeader = state.leader === this.#config.nodeId;
+      if (lost === LOST_UNDER_KAFKA && isLeader && this.#othersInSync(state) === 0) return null;
       return this.#canOthersLead(state) ? lost : null;
     }
+    if (id === recorded && this.#needsElection(state)) return id;
     const unfit = this.#unfit.get(logDirectory);
     if (unfit === undefined) return correction;
     // A slow replica is better than none. One that hangs serves nobody.
@@ -156,7 +159,13 @@ export class ReplicaDirectories {
     return isDispensable && (isReview || state.leader === this.#config.nodeId) ? lost : correction;
   }
 
-  #isUnderKafka(): boolean {
+  /** Apache Kafka elects by the directories from before a report. So a replica that works again must be reported twice. */
+  #needsElection({ leader }: PartitionValues): boolean {
+    return leader < 0 && this.isUnderKafka && isActive(this.#image.cluster.brokers.get(this.#config.nodeId));
+  }
+
+  /** Whether the active controller is one of Apache Kafka. */
+  get isUnderKafka(): boolean {
     const controller = this.#activeController();
     return controller !== undefined && isKafka(controller);
   }

@@ -64,6 +64,7 @@ export class NodeRegistration {
   readonly #state = new PartitionState();
   #isOpened = false;
   #lacksDirectories = false;
+  #isUnderKafka = false;
   /** The epoch of the cluster's leader at the last tick. −1 if no leader was known. */
   #leaderEpoch = -1;
   /** Whether the broker has given up its leaderships, because the node stops. */
@@ -145,12 +146,15 @@ export class NodeRegistration {
 
   /** This thread has applied further metadata. */
   applied(): void {
-    const { metadata, config } = this.#options;
+    const { metadata, config, replicaDirectories } = this.#options;
     this.#step({ kind: 'applied' });
     // A running broker registers its directories when `metadata.version` is raised. Its replicas can then be assigned to them.
     const lacked = this.#lacksDirectories;
     this.#lacksDirectories = metadata.image.cluster.brokers.get(config.nodeId)?.logDirectories.length === 0;
-    if (lacked && !this.#lacksDirectories) this.directoryChanged();
+    // The two kinds of controllers need different reports of lost replicas.
+    const wasUnderKafka = this.#isUnderKafka;
+    if (metadata.leadership.leaderId >= 0) this.#isUnderKafka = replicaDirectories.isUnderKafka;
+    if ((lacked && !this.#lacksDirectories) || wasUnderKafka !== this.#isUnderKafka) this.directoryChanged();
   }
 
   /** A log directory has failed. The replicas in it can no longer lead. */

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { NodeConfig } from '../../../src/config/node_config.ts';
 import type { FoundLogs } from '../../../src/control/logs/found_logs.ts';
 import { ReplicaDirectories } from '../../../src/control/logs/replica_directories.ts';
+import { NodeRegistration } from '../../../src/control/registration/node_registration.ts';
 import { cleanShutdownName } from '../../../src/log/clean_shutdown.ts';
 import { parseDirectoryName } from '../../../src/log/directory_name.ts';
 import { LOST_DIRECTORY, LOST_UNDER_KAFKA, UNASSIGNED_DIRECTORY } from '../../../src/metadata/cluster_image.ts';
@@ -314,4 +315,51 @@ test('a known directory without partitions is not taken for the disk that is mis
   machine.stop();
   unmount(machine);
   assert.match(machine.start()!, /Mount its disk \(\/other is empty\)/);
+});
+
+/** Returns what broker 2 reports to Apache Kafka while it is an eligible replica, or the only one in sync. */
+function reportToKafka(state: number, leader: number): string | null {
+  const memory = {
+    table: { snapshot: (_slot: number, into: object) => Object.assign(into, { state, logDirectory: 0 }) },
+    logDirectories: { isFailed: () => false },
+  };
+  const directories = new ReplicaDirectories(
+    { nodeId: 2 } as unknown as NodeConfig,
+    { cluster: { brokers: new Map([[2, { isFenced: false }]]) } } as unknown as MetadataImage,
+    memory as unknown as ThreadMemory,
+    { all: [{ id: topicId(8), failure: null }] } as unknown as LogDirs,
+    new Set(),
+    SETTINGS,
+    () => ({ incarnationId: 'dAelGtOjRhKLeF5-HhuOTA', features: [] }),
+  );
+  return directories.assignmentOf(0, {
+    replicas: [1, 2],
+    leader,
+    isr: leader < 0 ? [] : [leader],
+    eligibleLeaderReplicas: [1, 2].filter((id) => id !== leader),
+    directories: [topicId(7), topicId(8)],
+  } as unknown as PartitionState);
+}
+
+test('Apache Kafka hears of an offline log before it can elect it', () => {
+  assert.equal(reportToKafka(replicaState.offline, -1), LOST_UNDER_KAFKA);
+  assert.equal(reportToKafka(replicaState.offline, 2), null, 'it is the last leader already');
+});
+
+test('a working replica is reported to Apache Kafka again if its partition has no leader', () => {
+  assert.equal(reportToKafka(replicaState.follower, -1), topicId(8));
+  assert.equal(reportToKafka(replicaState.follower, 1), null);
+});
+
+test('all replicas are reviewed when the controller changes its kind', (context) => {
+  const replicaDirectories = { isUnderKafka: false };
+  const metadata = { image: imageWithColumns().image, leadership: { leaderId: 1 } };
+  const registration = new NodeRegistration({ config: { nodeId: 2 }, metadata, replicaDirectories } as never);
+  const { mock } = context.mock.method(registration, 'directoryChanged');
+  const reviews = [false, true, true, false].map((isUnderKafka) => {
+    replicaDirectories.isUnderKafka = isUnderKafka;
+    registration.applied();
+    return mock.callCount();
+  });
+  assert.deepEqual(reviews, [0, 1, 1, 2]);
 });
