@@ -100,13 +100,13 @@ export class Ledger {
   /** Returns a record that the broker must have and lacks, or null. */
   findLoss(broker: Broker): Finding | null {
     const stored = this.#recordsOf(broker);
-    const effective = this.#history.flatMap((batch) => (this.#decisionOf(batch) === 'committed' ? batch.records : []));
+    const effective = this.#history.flatMap((batch) => (this.#fateOf(batch) === 'committed' ? batch.records : []));
     for (const batch of this.#history) {
       for (const record of batch.records) {
         if (stored.has(record) || !this.#owed.has(record)) continue;
         if (this.#compacts && record.offset < broker.log.logEndOffset && record.offset >= broker.log.logStartOffset) {
           const others = effective.filter(({ key }) => key === record.key);
-          if (this.#decisionOf(batch) === 'aborted' || others.some(({ offset }) => offset > record.offset)) continue;
+          if (this.#fateOf(batch) === 'aborted' || others.some(({ offset }) => offset > record.offset)) continue;
           if (record.value === null && !others.some((other) => other.value !== null && stored.has(other))) continue;
         }
         return { rule: 'I1 a committed record is lost', detail: `offset ${record.offset} in ${broker.toString()}` };
@@ -152,12 +152,6 @@ export class Ledger {
       }
     }
     return null;
-  }
-
-  /** A replica that has started again can compact by a marker that is not committed yet. */
-  #decisionOf(batch: Written): Written['marker'] {
-    const fate = this.#fateOf(batch);
-    return fate === 'open' ? (this.pendingMarkers.get(batch.producerId)?.marker ?? null) : fate;
   }
 
   #fateOf({ producerId, nextOffset }: Written): 'committed' | 'aborted' | 'open' {
