@@ -217,7 +217,7 @@ class Run {
   /** Whether a log that differs has committed records where the leader knows no epoch. The operator must remove it. */
   #endsInFirstGap(broker: Broker, { log: { logStartOffset, leaderEpochs } }: Broker): boolean {
     const end = Math.min(broker.highWatermark, leaderEpochs.startOffsetAt(0));
-    if (logStartOffset === 0 || end <= logStartOffset) return false;
+    if (logStartOffset === 0 || end <= logStartOffset || this.#cluster.state.isr.includes(broker.id)) return false;
     return this.#cluster.ledger.findStranger(broker, logStartOffset) !== null;
   }
 
