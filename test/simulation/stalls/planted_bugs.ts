@@ -10,7 +10,7 @@ import { bugIn, replaceMethod, type PlantedBug } from '../planted/planted_bug.ts
 const bug = bugIn('stalls');
 
 export const stallBugs: readonly PlantedBug[] = [
-  bug('fetch-outlives-leader', 2, 'a fetch that has waited reads on under a later leader', /^I3 a fetch/, () =>
+  bug('fetch-outlives-leader', 27, 'a fetch that has waited reads on under a later leader', /^I3 a fetch/, () =>
     misleadReading((plan, { table }) => ({
       table: overlaid(table, {
         snapshot: (slot, row) => {
