@@ -28,11 +28,9 @@ export async function checkOnlyCoordinator(
   coordinator: number,
   groupId: string,
 ): Promise<void> {
-  const views = await viewsOf(cluster, (fork, nodeId) =>
+  const { views, silent } = await viewsOf(cluster, (fork, nodeId) =>
     fork.ask(nodeId, FIND_COORDINATOR, requestFor('group', groupId)),
   );
-  const silent = new Set((await cluster.metadata([])).brokers.map(({ nodeId }) => nodeId));
-  for (const { nodeId } of views) silent.delete(nodeId);
   for (const { nodeId, view } of views) {
     const found = view.coordinators[0] ?? view;
     if (found.errorCode !== ErrorCode.NONE || found.nodeId === coordinator) continue;

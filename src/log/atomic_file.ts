@@ -173,3 +173,11 @@ export class AtomicFile {
 export function surelyExists(disk: Disk, path: string): boolean {
   return !(disk.identity(path) instanceof DiskError);
 }
+
+export function sizeOfFile(disk: Disk, path: string): number | DiskError {
+  const file = disk.open(path, 'read');
+  if (file instanceof DiskError) return file;
+  const size = file.size();
+  file.close();
+  return size;
+}

@@ -1,7 +1,7 @@
 import { viewOf } from '../base/bytes.ts';
 import type { Disk } from '../port/disk.ts';
 import { DiskError } from '../port/disk.ts';
-import { overwriteFile, readWholeFile } from './atomic_file.ts';
+import { overwriteFile, readWholeFile, sizeOfFile } from './atomic_file.ts';
 import { writeInt64 } from './batch_header.ts';
 import {
   offsetEntryBytes,
@@ -158,14 +158,6 @@ export function hasReservedIndex(
   const timeBytes = sizeOfFile(disk, segmentPath(directory, baseOffset, '.timeindex'));
   if (timeBytes instanceof DiskError) return timeBytes.code === 'ENOENT' ? false : timeBytes;
   return Math.abs(timeBytes - size) < timeEntryBytes;
-}
-
-function sizeOfFile(disk: Disk, path: string): number | DiskError {
-  const file = disk.open(path, 'read');
-  if (file instanceof DiskError) return file;
-  const size = file.size();
-  file.close();
-  return size;
 }
 
 const UNUSED_BYTES_MIN = 8 * offsetEntryBytes;

@@ -157,13 +157,13 @@ export function isLost(directory: Uuid | undefined): boolean {
 }
 
 // Reserved directory ids (KIP-858). They describe the state of a replica and do not name a directory.
-// Apache Kafka numbers them differently: 0 is migrating, 1 unassigned, and 2 lost. Ours are in stored metadata.
+// Apache Kafka numbers them differently: 0 is migrating, 1 unassigned, and 2 lost. Ours must stay, because stored metadata has them.
 
 /** The broker has not reported the log directory of the replica yet. */
 export const UNASSIGNED_DIRECTORY: Uuid = 'AAAAAAAAAAAAAAAAAAAAAA';
 /** The replica is in an offline log directory whose id is unknown. */
 export const LOST_DIRECTORY: Uuid = 'AAAAAAAAAAAAAAAAAAAAAQ';
-/** The same, for a controller of Apache Kafka. No broker can register the id 99, so all versions of both take it for offline. */
+/** The same, for a controller of Apache Kafka. No broker can register the id 99, so both Kafka and Millrace treat it as offline. */
 export const LOST_UNDER_KAFKA: Uuid = 'AAAAAAAAAAAAAAAAAAAAYw';
-/** Older builds gave this id to replicas that predate directory ids. Give it to none: Kafka would not elect them. */
+/** Older builds gave this id to replicas that predate directory ids. Do not assign it, because Kafka reads it as lost. */
 export const MIGRATING_DIRECTORY: Uuid = 'AAAAAAAAAAAAAAAAAAAAAg';

@@ -1,3 +1,4 @@
+import { sizeOfFile } from '../log/atomic_file.ts';
 import type { LogFailure } from '../log/log_failure.ts';
 import type { Clock } from '../port/clock.ts';
 import type { Disk } from '../port/disk.ts';
@@ -214,9 +215,6 @@ interface KeptSnapshot {
 }
 
 function sizeOf(disk: Disk, path: string): number {
-  const file = disk.open(path, 'read');
-  if (file instanceof DiskError) return 0;
-  const size = file.size();
-  file.close();
+  const size = sizeOfFile(disk, path);
   return size instanceof DiskError ? 0 : size;
 }

@@ -252,8 +252,8 @@ export class BatchFilter {
    * passed. A marker then stays whole, because a scan of the log learns nothing from an empty one.
    *
    * The first header of each leader epoch stays too. A copy of the log learns only from it where the epoch before has ended,
-   * and must tell that to returning replicas once it leads. Such a header leaves its transaction. Other replicas can lack both
-   * it and its marker for ever, so a copy that continues from one of them would never see the transaction end.
+   * and must tell that to returning replicas once it leads. Such a header loses its transactional flag. Another replica may have
+   * removed the marker, so a copy that continues from that replica would otherwise keep the transaction open for ever.
    */
   #empty(view: DataView, at: number): BatchFate {
     const isNeeded = this.#isLastProducerBatch(view, at) || lastOffsetOf(view, at) + 1 === this.#choice.lastSegmentEnd;

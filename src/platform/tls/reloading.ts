@@ -114,7 +114,8 @@ export class ReloadingContext {
     this.#problem = problem;
     // A file can become readable, and a certificate valid, without a new stamp.
     this.#retryAtMs = problem === null ? Infinity : Date.now() + RETRY_MS;
-    // A refused key store must not keep an authority trusted that was removed from the trust store.
+    // A refused key store must not keep an authority trusted that was removed from the trust store. So publish
+    // the trust store alone, and `#takeNewestTrust` applies it.
     if (typeof loaded === 'string' && old !== null) this.#read(old.keys);
     if (typeof loaded === 'string' || problem !== null) return;
     this.#context = loaded;
