@@ -20,13 +20,10 @@ export interface HttpConfig {
   readonly isRequired: boolean;
   /** Null without `millrace.http.tls.enable`. */
   readonly tls: ListenerTls | null;
-  /**
-   * The listeners from which HTTP inherits logins by certificate. These logins end when one of the listeners changes whom it
-   * trusts. Empty if HTTP has no such logins, or has its own `ssl.client.auth` or trust store.
-   */
-  readonly certificateListeners: readonly string[];
   /** Whether the start file shows that the cluster has authentication or an authorizer. */
   readonly isSecured: boolean;
+  /** Whether a broker's SSL listener counts as authentication. A separate controller cannot see if it asks for certificates. */
+  readonly assumesClientAuth: boolean;
   /** `millrace.http.public.names.enable` */
   readonly hasPublicNames: boolean;
   /** `millrace.http.lag.interval.ms` */
@@ -61,7 +58,6 @@ interface OwnLink {
 
 interface OtherListener extends Address {
   readonly name: string;
-  readonly isController: boolean;
   readonly tls: ListenerTls | null;
   readonly sasl: object | null;
 }
@@ -70,18 +66,15 @@ interface OtherListener extends Address {
 export function readHttpConfig(values: ConfigValues, node: Surroundings | null, findings: Findings): HttpConfig {
   const others = node?.listeners ?? [];
   const listener = readListener(values, others, findings);
-  const { tls, certificateListeners } =
-    listener !== null && values.boolean('millrace.http.tls.enable')
-      ? readTls(values, others, findings)
-      : { tls: null, certificateListeners: [] };
+  const tls = listener !== null && values.boolean('millrace.http.tls.enable') ? readTls(values, findings) : null;
   const isSecured =
     values.text('authorizer.class.name') !== '' || asksForCertificate(tls) || (node !== null && hasLogins(node));
   return {
     listener,
     isRequired: values.isWritten(KEY),
     tls,
-    certificateListeners,
     isSecured,
+    assumesClientAuth: !values.list('process.roles').includes('broker') && !deniesClientAuth(values),
     hasPublicNames: values.boolean('millrace.http.public.names.enable'),
     lagIntervalMs: values.number('millrace.http.lag.interval.ms'),
     servesRemoteClients: values.boolean('millrace.http.remote.enable'),
@@ -138,77 +131,26 @@ function isNetwork(text: string): boolean {
   return hostKind(host).startsWith('ip') && isWellFormedHost(host) && Number(bits) <= 8 * octetsOf(host).length;
 }
 
-function readTls(
-  values: ConfigValues,
-  others: readonly OtherListener[],
-  findings: Findings,
-): Pick<HttpConfig, 'tls' | 'certificateListeners'> {
+/**
+ * Logins by certificate inherit nothing. Each listener can replace the common trust store and mapping rules, also at run time or
+ * on other nodes. With the common ones, HTTP could accept a certificate that brokers refuse, or name it so that a denial misses.
+ */
+function readTls(values: ConfigValues, findings: Findings): ListenerTls | null {
   const tls = readListenerTls(values, HTTP_LISTENER, 'SSL', 'server', findings);
-  if (tls === null) return { tls, certificateListeners: [] };
-  if (!tls.inheritsClientAuth) {
-    if (asksForCertificate(tls)) namesAlike(tls, others, values, findings);
-    return { tls, certificateListeners: [] };
+  if (tls === null || !asksForCertificate(tls)) return tls;
+  if (tls.inheritsClientAuth) return { ...tls, clientAuth: 'none' };
+  const hasOwn = (name: string): boolean =>
+    [...values.all()].some(({ key, text }) => key.name.toLowerCase() === OWN_SSL + name && Boolean(text?.trim()));
+  const needs = `${OWN_SSL}client.auth needs ${OWN_SSL}`;
+  if (!hasOwn('truststore.location') && !hasOwn('truststore.certificates')) {
+    findings.errors.push(`${needs}truststore.location; name the trust store that the brokers use for clients`);
   }
-  // The common key makes a certificate a login only if it does so for a listener. It never locks out probes, which have none.
-  const asking = others.filter((other) => other.sasl === null && asksForCertificate(other.tls));
-  const isInherited = asking.some((other) => other.tls!.inheritsClientAuth);
-  const hasOwnTrust = [...values.all()].some(({ key }) => OWN_TRUST_KEY.test(key.name));
-  const isTrusted = isInherited && (hasOwnTrust || allTrustAlike(tls, asking, findings));
-  const isLogin = isTrusted && namesAlike(tls, others, values, findings);
-  return {
-    tls: { ...tls, clientAuth: isLogin ? 'requested' : 'none' },
-    certificateListeners: isLogin && !hasOwnTrust ? asking.map(({ name }) => name) : [],
-  };
-}
-
-/** Warns and returns false if HTTP could accept a certificate that brokers refuse. A listener for controllers serves no records. */
-function allTrustAlike(http: ListenerTls, asking: readonly OtherListener[], findings: Findings): boolean {
-  const other = asking.find(({ tls }) => !trustsAlike(tls, http));
-  if (other === undefined && asking.some(({ isController }) => !isController)) return true;
-  const cause = other
-    ? `the listener ${other.name} has its own trust store`
-    : 'only listeners for controllers take a certificate as a login';
-  findings.warnings.push(
-    `${cause}; for logins by certificate over HTTP, set listener.name.http.ssl.truststore.location`,
-  );
-  return false;
-}
-
-/** Warns and returns false if HTTP could give a certificate another name than a listener does, and so miss its denials. */
-function namesAlike(
-  http: ListenerTls,
-  listeners: readonly OtherListener[],
-  values: ConfigValues,
-  findings: Findings,
-): boolean {
-  const ownKey = `listener.name.http.${RULES_KEY}`;
-  // A listener can begin to ask for certificates at run time.
-  const other = listeners.find(
-    ({ tls, sasl }) => sasl === null && tls !== null && tls.configs.get(RULES_KEY) !== http.configs.get(RULES_KEY),
-  );
-  if (other === undefined && values.list('process.roles').includes('broker')) return true;
-  if ([...values.all()].some(({ key }) => key.name.toLowerCase() === ownKey)) return true;
-  const cause = other ? `the listener ${other.name} has its own` : "a controller does not know the brokers'";
-  findings.warnings.push(`${cause} ${RULES_KEY}; for logins by certificate over HTTP, set ${ownKey}`);
-  return false;
-}
-
-const RULES_KEY = 'ssl.principal.mapping.rules';
-const OWN_TRUST_KEY = /^listener\.name\.http\.ssl\.truststore\.(?:location|certificates)$/i;
-
-/** Returns why certificates are no login any more, or null. `listeners` have the configs that were set at run time. */
-export function certificateLoginProblem(http: HttpConfig, listeners: readonly OtherListener[]): string | null {
-  const changed = listeners.find(
-    ({ name, tls }) => http.certificateListeners.includes(name) && !trustsAlike(tls, http.tls!),
-  );
-  if (changed === undefined) return null;
-  return `the listener ${changed.name} no longer accepts the same certificates; set listener.name.http.ssl.truststore.location in the start file`;
-}
-
-function trustsAlike(listener: ListenerTls | null, http: ListenerTls): boolean {
-  const storeOf = ({ trust }: ListenerTls): string | null =>
-    trust && ('path' in trust ? trust.path : trust.pemCertificates);
-  return asksForCertificate(listener) && !listener!.refusesClients && storeOf(listener!) === storeOf(http);
+  if (!hasOwn('principal.mapping.rules')) {
+    findings.errors.push(
+      `${needs}principal.mapping.rules; copy the rules of the brokers, or set DEFAULT if they have none`,
+    );
+  }
+  return tls;
 }
 
 function hasLogins({ listeners, links }: Surroundings): boolean {
@@ -218,8 +160,15 @@ function hasLogins({ listeners, links }: Surroundings): boolean {
   );
 }
 
+/** Whether the start file says that no listener asks for certificates. */
+function deniesClientAuth(values: ConfigValues): boolean {
+  const settings = [...values.all()].filter(({ key }) => key.name.endsWith('ssl.client.auth'));
+  return values.isWritten('ssl.client.auth') && settings.every(({ text }) => /^\s*none\s*$/i.test(text ?? ''));
+}
+
 function asksForCertificate(tls: ListenerTls | null): boolean {
   return tls !== null && tls.clientAuth !== 'none';
 }
 
 const KEY = 'millrace.http.listener';
+const OWN_SSL = 'listener.name.http.ssl.';

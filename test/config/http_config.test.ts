@@ -29,13 +29,9 @@ test('a listener for clients keeps the default port of HTTP', () => {
   match(resolveFile('listeners=PLAINTEXT://:5\nmillrace.http.listener=a:5').errors.join(), /choose another port/);
 });
 
-test('TLS needs a key store, and only the own key of HTTP makes it demand certificates', () => {
+test('TLS needs a key store', () => {
   const https = 'millrace.http.tls.enable=true';
   match(resolveFile(https).errors.join(), /TLS needs a certificate \(listener HTTP\)/);
-  const authOf = (file: string) => resolveNode(`${https}\n${file}`).http.tls!.clientAuth;
-  equal(authOf(`${SSL}\nssl.client.auth=required`), 'requested');
-  equal(authOf(`${SSL}\nlistener.name.http.ssl.client.auth=required`), 'required');
-  equal(authOf('ssl.keystore.location=/a\nssl.client.auth=required'), 'none');
   deepEqual(resolveFile(`${https}\nlistener.name.http.ssl.keystore.location=/a`).warnings, []);
   match(resolveFile('listener.name.http.ssl.keystore.location=/a').warnings.join(), /tls\.enable is not true$/);
 });
@@ -58,7 +54,6 @@ test('an authorizer alone makes a node secured, and so does a login of its own a
   equal(resolveNode(broker.join('\n')).http.isSecured, true);
 });
 
-const OWN_TRUST = 'listener.name.http.ssl.truststore.location=/b';
 const CONTROLLER = [
   'process.roles=controller\nnode.id=1\ncontroller.quorum.voters=1@127.0.0.1:1\ncontroller.listener.names=C',
   'listeners=C://127.0.0.1:1\nlistener.security.protocol.map=C:SSL,B:SSL\ninter.broker.listener.name=B',
@@ -70,34 +65,21 @@ test('a controller is secured if its configs say that brokers ask for certificat
   equal(resolveNode(`${CONTROLLER}\nlistener.name.b.ssl.client.auth=required`).http.isSecured, true);
 });
 
-test('HTTP needs its own mapping rules wherever a listener may give a certificate another name', () => {
-  const broker = [
-    `${SSL}\nlisteners=SSL://127.0.0.1:1,B://127.0.0.1:2\nlistener.security.protocol.map=SSL:SSL,B:SSL`,
-    'listener.name.b.ssl.client.auth=required\nlistener.name.b.ssl.principal.mapping.rules=RULE:CN=(.*)/$1/',
-  ].join('\n');
-  const key = 'listener.name.http.ssl.principal.mapping.rules';
-  for (const node of [broker, broker.replace('required', 'none'), `${CONTROLLER}\n${OWN_TRUST}`]) {
-    const file = `${node}\nssl.client.auth=required\nmillrace.http.tls.enable=true`;
-    equal(resolveNode(file).http.tls!.clientAuth, 'none');
-    match(resolveFile(file).warnings.join(), /for logins by certificate over HTTP, set/);
-    equal(resolveNode(`${file}\n${key}=DEFAULT`).http.tls!.clientAuth, 'requested');
-  }
+test('a controller assumes that SSL listeners ask for certificates, unless its configs deny it', () => {
+  const none = `${CONTROLLER}\nssl.client.auth=none`;
+  const files = [SSL, CONTROLLER, none, `${none}\nlistener.name.outside.ssl.client.auth=required`];
+  deepEqual(
+    files.map((file) => resolveNode(file).http.assumesClientAuth),
+    [false, true, false, true],
+  );
 });
 
-test('HTTP needs its own trust store wherever brokers may refuse a certificate of the common one', () => {
-  const https =
-    'ssl.client.auth=required\nmillrace.http.tls.enable=true\nlistener.name.http.ssl.principal.mapping.rules=DEFAULT';
-  const both = `${CONTROLLER}\nprocess.roles=broker,controller\nlisteners=C://127.0.0.1:1,B://127.0.0.1:2`;
-  const asking = `${both}\nlistener.name.b.ssl.client.auth=required`;
-  deepEqual(resolveNode(`${asking}\n${https}`).http.certificateListeners, ['C', 'B']);
-  for (const node of [
-    CONTROLLER,
-    `${both}\nlistener.name.b.ssl.client.auth=none`,
-    `${asking}\nlistener.name.b.ssl.truststore.location=/c`,
-  ]) {
-    const file = `${node}\n${https}`;
-    equal(resolveNode(file).http.tls!.clientAuth, 'none');
-    match(resolveFile(file).warnings.join(), /set listener\.name\.http\.ssl\.truststore\.location/);
-    equal(resolveNode(`${file}\n${OWN_TRUST}`).http.tls!.clientAuth, 'requested');
-  }
+test('logins by certificate inherit neither the switch, nor the trust store, nor the mapping rules', () => {
+  const common = `${SSL}\nssl.client.auth=required\nmillrace.http.tls.enable=true`;
+  const fileWith = (...own: string[]): string => [common, ...own].join('\nlistener.name.http.ssl.');
+  const [auth, trust, rules] = ['client.auth=requested', 'truststore.location=/b', 'principal.mapping.rules=DEFAULT'];
+  equal(resolveNode(fileWith(trust, rules)).http.tls!.clientAuth, 'none');
+  match(resolveFile(fileWith(auth, rules)).errors.join(), /needs listener.name.http.ssl.truststore.location/);
+  match(resolveFile(fileWith(auth, trust)).errors.join(), /needs listener.name.http.ssl.principal.mapping.rules/);
+  equal(resolveNode(fileWith(auth, trust, rules)).http.tls!.clientAuth, 'requested');
 });

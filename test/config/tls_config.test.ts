@@ -3,7 +3,6 @@ import { test } from 'node:test';
 import { DynamicConfig } from '../../src/config/dynamic_config.ts';
 import { dynamicTlsProblem, openedListeners } from '../../src/config/dynamic_tls.ts';
 import { combinationProblem } from '../../src/config/dynamic_validation.ts';
-import { certificateLoginProblem } from '../../src/config/http_config.ts';
 import type { TlsReplacement } from '../../src/port/network.ts';
 import { resolveFile, resolveNode } from './sources.ts';
 
@@ -133,24 +132,6 @@ test('a certificate can be renewed at run time although its key is a secret of t
 });
 
 const WITH_HTTPS = `${FILE}ssl.client.auth=required\nmillrace.http.tls.enable=true\n`;
-
-test('HTTP inherits logins by certificate only while the listener has the same trust store', () => {
-  const isLogin = (lines: string, stored: Record<string, string> = {}) => {
-    const { http, listeners } = new DynamicConfig(resolveNode(WITH_HTTPS + lines)).effective(dynamic(stored)).config;
-    return http.tls!.clientAuth !== 'none' && certificateLoginProblem(http, listeners) === null;
-  };
-  const key = 'listener.name.a.ssl.truststore.location';
-  assert.equal(isLogin('', { [key]: '/etc/keys/trust.jks' }), true);
-  assert.equal(isLogin('', { [key]: '/etc/keys/new' }), false);
-  assert.equal(isLogin('', { [key]: '/not/allowed' }), false);
-  assert.equal(isLogin('', { 'ssl.client.auth': 'none' }), false);
-  assert.equal(isLogin(`${key}=/etc/keys/new`), false);
-  const rules = 'ssl.principal.mapping.rules=RULE:CN=(.*)/$1/';
-  assert.equal(isLogin(rules), true);
-  assert.equal(isLogin(`listener.name.a.${rules}`), false);
-  assert.equal(isLogin(`listener.name.a.${rules}\nlistener.name.http.${rules}`), true);
-  assert.equal(isLogin('listener.name.http.ssl.truststore.location=/own', { [key]: '/etc/keys/new' }), true);
-});
 
 test('a config of logins that counts only in the start file is refused at run time, or else warned of', () => {
   const config = resolveNode(WITH_HTTPS);

@@ -153,6 +153,8 @@ test('TLS follows its key store, and takes a client certificate as a login witho
     `ssl.keystore.type=PEM\nssl.keystore.location=${store}`,
     `ssl.truststore.type=PEM\nssl.truststore.location=${fileWith(t, first.certificate)}`,
     'millrace.http.tls.enable=true',
+    'listener.name.http.ssl.client.auth=requested\nlistener.name.http.ssl.principal.mapping.rules=DEFAULT',
+    `listener.name.http.ssl.truststore.location=${fileWith(t, first.certificate)}`,
   ];
   const { url } = await smallServer(t, file.join('\n'));
   const ca = first.certificate;

@@ -62,10 +62,12 @@ export class Access {
     const image = loadedImage(node);
     if (image === null) return null;
     const { cluster, configs } = image;
+    const hasLogins = (protocol = ''): boolean =>
+      protocol.startsWith('SASL_') || (protocol === 'SSL' && config.http.assumesClientAuth);
     return cluster.brokers.values().some(({ id, endpoints }) => {
       const stored = configs.ofBroker(id);
       return (
-        endpoints.some(({ securityProtocol }) => SECURITY_PROTOCOLS[securityProtocol]?.startsWith('SASL_')) ||
+        endpoints.some(({ securityProtocol }) => hasLogins(SECURITY_PROTOCOLS[securityProtocol])) ||
         [...stored.cluster, ...stored.node].some(
           ([key, text]) => key.endsWith('ssl.client.auth') && /^\s*req/i.test(text),
         )
@@ -104,7 +106,7 @@ export function isFixedName(host: string): boolean {
 const CHALLENGE = { 'www-authenticate': 'Basic realm="Millrace", charset="UTF-8"' };
 const NO_LOGIN: Refusal = {
   status: 401,
-  why: 'log in as a user of the cluster, with a password, a bearer token or a client certificate',
+  why: 'log in as a user of the cluster, with a password or a bearer token; a client certificate counts only with listener.name.http.ssl.client.auth',
   headers: CHALLENGE,
   isAnonymous: true,
 };

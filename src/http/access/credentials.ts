@@ -27,7 +27,7 @@ export class Credentials {
   readonly #tools: ServerTools;
   readonly #plain: readonly (() => ServerExchange)[];
   readonly #scram: readonly { readonly mechanism: ScramMechanism; readonly accounts: ScramAccounts }[];
-  readonly #bearer: readonly (() => ServerExchange)[];
+  readonly #bearer: readonly { readonly begin: () => ServerExchange; readonly subjectClaim: string }[];
   /** A keyed digest of the password that has fitted a SCRAM credential. It goes when the credential is changed or removed. */
   readonly #fitted = new WeakMap<object, Uint8Array>();
   readonly #key: Uint8Array;
@@ -46,7 +46,10 @@ export class Credentials {
     const isOnlyLocal = isLoopback(http.listener!.host) && http.api.proxies.length === 0;
     this.#bearer = named('OAUTHBEARER')
       .filter((config) => readOAuthServer(config).keys !== null || isOnlyLocal)
-      .map((config) => oauthServer(config, tools));
+      .map((config) => ({
+        begin: oauthServer(config, tools),
+        subjectClaim: readOAuthServer(config).claims.subjectClaim,
+      }));
   }
 
   /** The kinds of credentials that can fit. */
@@ -85,13 +88,18 @@ export class Credentials {
     return { user, why: reasons.has(WRONG) ? WRONG : ([...reasons][0] ?? 'no listener offers PLAIN or SCRAM') };
   }
 
-  /** Checks the token of the scheme Bearer (RFC 6750). */
+  /** Checks the token of the scheme Bearer (RFC 6750). Refuses one with two names, because a denial may cover only one. */
   async ofToken(token: string): Promise<Outcome> {
     const message = this.#tools.kernels.encodeText(formatBearerMessage(token, []));
     let outcome: Outcome = { user: null, why: 'no listener offers OAUTHBEARER with signed tokens' };
-    for (const begin of this.#bearer) {
-      outcome = this.#outcomeOf(await new Promise<ServerStep>((resolve) => begin().step(message, resolve)));
-      if ('principal' in outcome) break;
+    let namingClaim: string | null = null;
+    for (const { begin, subjectClaim } of this.#bearer) {
+      if (subjectClaim === namingClaim) continue;
+      const next = this.#outcomeOf(await new Promise<ServerStep>((resolve) => begin().step(message, resolve)));
+      if (!('principal' in outcome)) {
+        outcome = next;
+        if ('principal' in next) namingClaim = subjectClaim;
+      } else if ('principal' in next && next.principal !== outcome.principal) return { user: null, why: TWO_NAMES };
     }
     return outcome;
   }
@@ -114,4 +122,5 @@ export class Credentials {
 }
 
 const NONE = new Uint8Array(0);
+const TWO_NAMES = 'the listeners give the token different names; see sasl.oauthbearer.sub.claim.name';
 const WRONG = 'the password is wrong';

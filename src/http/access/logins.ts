@@ -1,5 +1,4 @@
-import { DynamicConfig } from '../../config/dynamic_config.ts';
-import { certificateLoginProblem, HTTP_LISTENER } from '../../config/http_config.ts';
+import { HTTP_LISTENER } from '../../config/http_config.ts';
 import { userOfSubject } from '../../config/principal_rules.ts';
 import { createDigests } from '../../platform/digests.ts';
 import { createEntropy } from '../../platform/entropy.ts';
@@ -95,23 +94,9 @@ export class Logins {
   }
 
   #ofCertificate(subject: string): Outcome {
-    const why = this.#certificateProblem();
-    if (why !== null) return { user: subject, why };
-    const holds = (): boolean => this.#certificateProblem() === null;
     const user = userOfSubject(this.#host.config.http.tls!.principalRules, subject);
-    if (user !== null) return { principal: `User:${user}`, expiresWallMs: Infinity, holds };
+    if (user !== null) return { principal: `User:${user}`, expiresWallMs: Infinity, holds: () => true };
     return { user: subject, why: 'none of ssl.principal.mapping.rules applies to its certificate' };
-  }
-
-  #certificateProblem(): string | null {
-    const { config, node } = this.#host;
-    if (config.http.certificateListeners.length === 0) return null;
-    if (node === null) return NOT_LOADED.why;
-    const stored = loadedImage(node)?.configs.ofBroker(node.config.nodeId);
-    const listeners = stored
-      ? new DynamicConfig(node.config).effective(stored).config.listeners
-      : node.boot.earlyListeners;
-    return certificateLoginProblem(config.http, listeners ?? config.listeners);
   }
 
   #audited(outcome: Outcome, address: string, mechanism: string): Login | Refusal {

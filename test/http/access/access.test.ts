@@ -28,6 +28,12 @@ const sasl = (mechanism: string, module: string): string =>
 const PLAIN = sasl('PLAIN', 'plain.PlainLoginModule required user_alice="a:ä" user_root="root"');
 const ALICE = { auth: 'alice:a:ä' };
 
+/** Returns an unsigned token that is valid for a minute. */
+function tokenOf(claims: object, clock: ManualClock): string {
+  const parts = [{ alg: 'none' }, { ...claims, exp: clock.wallMs() / 1000 + 60 }];
+  return `${parts.map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.')}.`;
+}
+
 test('without logins, private routes are for programs of this machine that ask for themselves', async () => {
   const statusOf = async (file: string, address: string, headers: Caller['headers']): Promise<number> => {
     const host = {
@@ -171,8 +177,7 @@ test('a SCRAM password is salted once, and ends with its credential', async (t) 
 test('a bearer token is a login until it expires', async (t) => {
   const file = `${sasl('OAUTHBEARER', 'oauthbearer.OAuthBearerLoginModule required')}\nmillrace.sasl.oauthbearer.unsigned.enable=true`;
   const { url, clock } = await smallServer(t, file, { image: imageWithBroker() });
-  const parts = [{ alg: 'none' }, { sub: 'alice', exp: clock.wallMs() / 1000 + 60 }];
-  const token = `${parts.map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.')}.`;
+  const token = tokenOf({ sub: 'alice' }, clock);
   const statusOf = async (text: string) =>
     (await get(`${url}/events`, { headers: { authorization: `Bearer ${text}` } })).status;
   deepEqual([await statusOf(token), await statusOf('nonsense')], [200, 401]);
@@ -180,11 +185,36 @@ test('a bearer token is a login until it expires', async (t) => {
   equal(await statusOf(token), 401);
 });
 
+test('a token is no login if two listeners give it different names', async (t) => {
+  const jaas =
+    'oauthbearer.sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required';
+  const file = [
+    'listeners=PLAINTEXT://127.0.0.1:0,A://127.0.0.1:0,B://127.0.0.1:0',
+    'listener.security.protocol.map=PLAINTEXT:PLAINTEXT,A:SASL_PLAINTEXT,B:SASL_PLAINTEXT',
+    'sasl.enabled.mechanisms=OAUTHBEARER\nmillrace.sasl.oauthbearer.unsigned.enable=true',
+    `listener.name.a.${jaas};\nlistener.name.b.${jaas} unsecuredValidatorPrincipalClaimName="name";`,
+  ];
+  const { url, clock } = await smallServer(t, file.join('\n'), { image: imageWithBroker() });
+  const statusOf = async (claims: object): Promise<number> => {
+    const authorization = `Bearer ${tokenOf(claims, clock)}`;
+    return (await get(`${url}/events`, { headers: { authorization } })).status;
+  };
+  for (const claims of [{ sub: 'a' }, { name: 'b' }, { sub: 'a', name: 'a' }]) equal(await statusOf(claims), 200);
+  equal(await statusOf({ sub: 'a', name: 'b' }), 401);
+});
+
+test('a separate controller takes the SSL listener of a broker for one with logins', () => {
+  const isSecured = (assumesClientAuth: boolean, protocol: number) => {
+    const host = { config: { http: { assumesClientAuth } }, node: { image: () => imageWithBroker(protocol) } };
+    return new Access(host as never).isSecured();
+  };
+  deepEqual([isSecured(true, 0), isSecured(true, 1), isSecured(false, 1)], [false, true, false]);
+});
+
 test('an unsigned token is no login if other machines can reach the HTTP listener', async () => {
   const file = `${sasl('OAUTHBEARER', 'oauthbearer.OAuthBearerLoginModule required')}\nmillrace.sasl.oauthbearer.unsigned.enable=true`;
   const clock = new ManualClock();
-  const parts = [{ alg: 'none' }, { sub: 'alice', exp: clock.wallMs() / 1000 + 60 }];
-  const token = `${parts.map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.')}.`;
+  const token = tokenOf({ sub: 'alice' }, clock);
   const caller = {
     connection: { address: '127.0.0.1', peerSubject: null },
     headers: { authorization: `Bearer ${token}` },
