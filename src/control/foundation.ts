@@ -2,7 +2,7 @@ import { Stalls } from '../base/stalls.ts';
 import type { NodeLinks } from '../client/node_links.ts';
 import type { NodeConfig } from '../config/node_config.ts';
 import type { NamedEndpoint, QuorumGroup } from '../consensus/wire/translation.ts';
-import { forgetCleanShutdown, writeCleanShutdown } from '../log/clean_shutdown.ts';
+import { forgetCleanShutdown, markRunning, writeCleanShutdown } from '../log/clean_shutdown.ts';
 import { openLinks } from '../security/links.ts';
 import { MEMBERSHIP_QUORUM } from '../seeds/members/membership_topic.ts';
 import { METADATA_QUORUM } from '../metadata/metadata_topic.ts';
@@ -190,6 +190,7 @@ function openMetadata(
     warnOfLoneStrays(ports, directories, localReplicas);
     replacedLogs.find();
     forgetLastStop(ports, directories);
+    markAllRunning(ports, directories);
     const failure = localReplicas.setStraysAside();
     return failure === null ? null : `Cannot write an offset checkpoint: ${failure.toString()}`;
   };
@@ -235,5 +236,12 @@ function forgetLastStop({ disk, log }: ControlPorts, { all, metadata }: LogDirs)
     });
   for (const { path, failure } of new Set([...all, metadata])) {
     if (failure === null) forgetCleanShutdown(disk, path, warn);
+  }
+}
+
+function markAllRunning({ disk, log }: ControlPorts, { all }: LogDirs): void {
+  for (const { path, failure } of all) {
+    const why = failure === null ? markRunning(disk, path)?.toString() : undefined;
+    if (why !== undefined) log.warn('cannot create a file; restore backups only into an empty log directory', { why });
   }
 }

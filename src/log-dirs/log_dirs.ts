@@ -1,7 +1,7 @@
 import { isClusterId } from '../base/cluster_id.ts';
 import { ZERO_UUID, type Uuid } from '../base/uuid.ts';
 import type { NodeConfig } from '../config/node_config.ts';
-import { readCleanShutdown, retireCleanShutdown } from '../log/clean_shutdown.ts';
+import { isMarkedRunning, readCleanShutdown, retireCleanShutdown } from '../log/clean_shutdown.ts';
 import { describeBrokenLink } from '../log/log_directory.ts';
 import { LogFailure } from '../log/log_failure.ts';
 import { readPartitionMetadata } from '../log/partition_metadata.ts';
@@ -274,8 +274,13 @@ function prepareDirectory(
   if (mark instanceof LogFailure) return offline(mark);
   const renamed = retireCleanShutdown(ports.disk, path);
   if (renamed !== null) return offline(renamed);
-  return { path, id, isClean: mark.isClean, cleanBrokerEpoch: mark.brokerEpoch, failure: null };
+  const mayBeOverwritten = mark.isClean && isMarkedRunning(ports.disk, path);
+  if (mayBeOverwritten) ports.log.warn(MAY_BE_OVERWRITTEN, { directory: path });
+  return { path, id, isClean: mark.isClean, cleanBrokerEpoch: mayBeOverwritten ? -1 : mark.brokerEpoch, failure: null };
 }
+
+const MAY_BE_OVERWRITTEN =
+  'a backup was copied over this log directory, or another version has used it after a crash; elections treat the last stop as a crash';
 
 /** Formats an empty directory, and gives an id to one that was formatted without. Returns the id. */
 function ensureFormatted(

@@ -15,6 +15,11 @@ export const cleanShutdownName = '.kafka_cleanshutdown';
  * cluster's metadata. So it stays until a start has come that far.
  */
 const retiredName = 'millrace-last-stop';
+/**
+ * An empty file that exists while the node runs, and so in every backup from that time. Beside the marker, it shows that such a
+ * backup may have been copied over the directory.
+ */
+const runningName = 'millrace-running';
 
 export interface CleanShutdown {
   /** True if the marker file exists. */
@@ -51,8 +56,22 @@ export function writeCleanShutdown(
   brokerEpoch: number,
 ): LogFailure | null {
   const text = `{"version":0,"brokerEpoch":${brokerEpoch}}`;
+  const unremoved = disk.unlink(`${logDirectoryPath}/${runningName}`);
+  if (unremoved !== null && unremoved.code !== 'ENOENT') return LogFailure.ofDisk(unremoved);
   const error = replaceFile(disk, `${logDirectoryPath}/${cleanShutdownName}`, kernels.encodeText(text));
   return error === null ? null : LogFailure.ofDisk(error);
+}
+
+/** Returns an error if the file cannot be created. Only backups need it, so it is not synced. */
+export function markRunning(disk: Disk, logDirectoryPath: string): DiskError | null {
+  const file = disk.open(`${logDirectoryPath}/${runningName}`, 'write');
+  if (file instanceof DiskError) return file;
+  file.close();
+  return null;
+}
+
+export function isMarkedRunning(disk: Disk, logDirectoryPath: string): boolean {
+  return disk.exists(`${logDirectoryPath}/${runningName}`);
 }
 
 /** Renames the marker and syncs the directory. After that its logs may be written. */

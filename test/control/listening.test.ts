@@ -7,10 +7,10 @@ import { clientPort } from '../simulation/product.ts';
 
 const CONTROLLER_PORT = 9093;
 /** Many more than a shard opens in one turn. */
-const PARTITIONS = 200;
+const PARTITIONS = 1000;
 
 test('controllers are served while logs are being opened, and clients when all are open', () => {
-  const one = new SmallNode({ partitionsMax: 256 });
+  const one = new SmallNode({ partitionsMax: 1024 });
   const { node } = one;
   const topic = { name: 't', numPartitions: PARTITIONS, replicationFactor: 1, assignments: [], configs: [] };
   const created = one.ask(
@@ -45,7 +45,7 @@ test('controllers are served while logs are being opened, and clients when all a
     one.runUntil(() => isAnswered);
     answers++;
   }
-  assert.ok(answers > 3, `${answers} answers while ${PARTITIONS} logs were opened`);
+  assert.ok(answers > 15, `${answers} answers while ${PARTITIONS} logs were opened`);
   one.runUntil(() => node.state === 'up');
   assert.deepEqual(one.world.violations, []);
 });

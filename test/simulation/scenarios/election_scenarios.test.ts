@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ClusterScenario } from './cluster_scenario.ts';
-import { copyOf, remove, restore } from '../operations/disk_copies.ts';
+import { copyOf, remove, restore, writeFile } from '../operations/disk_copies.ts';
 import type { SimNode } from '../sim_node.ts';
 
 /** A power cut that takes everything with it that was not synced. */
@@ -95,6 +95,29 @@ test('I1: a clean stop does not elect a log that has lost its records and its re
   for (const node of [second, first]) node.start();
   scenario.finish();
   assert.ok(!first.log.has('info', 'as a crash'));
+});
+
+test('I1: a backup of a running broker is not elected because the mark of a later clean stop has stayed', () => {
+  using scenario = new ClusterScenario({ hasOwnController: true });
+  const [first, second, last] = scenario.brokers as [SimNode, SimNode, SimNode];
+  const backup = copyOf(last.disk);
+  scenario.served();
+  for (const node of [first, second, last]) {
+    node.stop();
+    scenario.until('a broker stops', () => node.state === 'down');
+  }
+  const mark = '/data/.kafka_cleanshutdown';
+  const { bytes } = copyOf(last.disk).get(mark)!;
+  restore(last.disk, backup);
+  writeFile(last.disk, mark, bytes);
+  last.start();
+  scenario.until('the broker is back', () => last.state === 'up');
+  scenario.world.runFor(2000);
+  assert.equal(scenario.partition().leader, -1);
+  assert.ok(last.log.has('warn', 'a backup was copied over'));
+  for (const node of [second, first]) node.start();
+  scenario.finish();
+  assert.ok(!first.log.has('warn', 'a backup was copied over'));
 });
 
 test('I17: the last in-sync replica gives up its partition if its log cannot be opened, so that another can be elected', () => {
