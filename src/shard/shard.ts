@@ -454,6 +454,9 @@ export class Shard implements ChannelHandler {
         if (isLate) connections.closeAll();
         return connections.size === 0 && !this.#router.isBackedUp;
       },
+      get isCreatingLogs() {
+        return partitions.isCreatingLogs;
+      },
       closeLogs: (closed) => {
         fetchers.close();
         this.#links.close();

@@ -15,6 +15,8 @@ export interface StoppingShard {
    * this shard any more.
    */
   drain(isLate: boolean): boolean;
+  /** True while the directories of new logs are being synced. A start after a clean stop would not sync them again. */
+  readonly isCreatingLogs: boolean;
   closeLogs(closed: () => void): void;
   /** Answers control's request, and ends the thread after the last phase. */
   phaseDone(correlation: number, isLast: boolean): void;
@@ -58,7 +60,7 @@ export class ShardStop {
     // Before the next phase, each connection must have a shard again that answers its requests.
     if (this.#phase === STOP_ACCEPTING && shard.isMovingConnections) return;
     if (this.#phase !== STOP_CLOSE) return this.#done();
-    if (this.#isClosing) return;
+    if (this.#isClosing || shard.isCreatingLogs) return;
     this.#isClosing = true;
     shard.closeLogs(() => this.#done());
   }

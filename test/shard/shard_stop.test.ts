@@ -10,6 +10,7 @@ test('a stop waits for clients without polling, and not longer than five seconds
   let logsClosed = (): void => assert.fail('the logs are not being closed');
   const stop = new ShardStop({
     isMovingConnections: false,
+    isCreatingLogs: false,
     stopAccepting: () => done.push('accepting stopped'),
     stopReading: () => done.push('reading stopped'),
     drain: (isLate) => {

@@ -300,15 +300,13 @@ export class Checkpoints {
   /**
    * Writes the clean shutdown marker, which lets the next start skip recovery. It must be the last file written. The
    * marker contains the broker epoch (-1 if there is none), which proves to the controller that no records were lost.
-   *
-   * @param isUntouched whether an offline log is as it was closed the last time
    */
-  markClean(brokerEpoch: number, isUntouched: (slot: number) => boolean): LogFailure | null {
+  markClean(brokerEpoch: number, needsNoClosing: (slot: number) => boolean): LogFailure | null {
     const { disk, kernels, log } = this.#ports;
     for (const [index, directory] of this.#config.storage.directories.entries()) {
       if (this.#logDirectories.isFailed(index)) continue;
-      if (this.#hasUnclosed(index, isUntouched)) {
-        log.info('a log has failed or is not open yet, so the next start treats this stop as a crash', { directory });
+      if (this.#hasUnclosed(index, needsNoClosing)) {
+        log.info('a log has failed or was not closed, so the next start treats this stop as a crash', { directory });
         continue;
       }
       const failure = writeCleanShutdown(disk, kernels, directory, brokerEpoch);
@@ -344,11 +342,11 @@ export class Checkpoints {
   }
 
   /** Whether the directory has a log that was never closed, because it failed or was not recovered yet. */
-  #hasUnclosed(directory: number, isUntouched: (slot: number) => boolean): boolean {
+  #hasUnclosed(directory: number, needsNoClosing: (slot: number) => boolean): boolean {
     const row = this.#row;
     for (const slot of this.#hosted.keys()) {
       if (!this.#table.snapshot(slot, row) || row.logDirectory !== directory) continue;
-      if (!CLOSED.has(row.state) && !isUntouched(slot)) return true;
+      if (!CLOSED.has(row.state) && !needsNoClosing(slot)) return true;
     }
     return false;
   }

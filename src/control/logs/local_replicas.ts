@@ -53,6 +53,8 @@ interface PlacedReplica extends HostedPartition {
   isWanted: boolean;
   /** The former replica of this partition, while its name is still in use. */
   leaving: LeavingReplica | null;
+  /** Whether the start has found its log after a crash. Even a recovered log is synced only once its shard has opened it. */
+  isFromCrash: boolean;
   readonly doubt: LastCopyDoubt;
 }
 
@@ -120,6 +122,15 @@ export class LocalReplicas {
     return this.#deletedIds.has(topicId);
   }
 
+  /** Whether a stop is clean without closing this log: its directory has moved away, or it was neither recovered nor opened. */
+  needsNoClosing(slot: number): boolean {
+    const { memory, ports, config } = this.#options;
+    const { leaving, isFromCrash } = this.#replicas.get(slot)!;
+    const { directories } = config.storage;
+    if (leaving !== null) return !ports.disk.exists(`${directories[leaving.logDirectory]}/${leaving.name}`);
+    return !isFromCrash && (this.numbers.isWaiting(slot) || memory.table.row(slot).state === replicaState.opening);
+  }
+
   /** Allocates a row for a partition that the metadata adds. Returns -1 if no row is free. */
   allocate(topic: TopicImage, partition: number): number {
     return this.#options.slots.allocate(this.#ownerOf(topic, partition), 0, replicaState.absent);
@@ -135,7 +146,7 @@ export class LocalReplicas {
       if (!isWanted) return;
       // A replica that is added at run time begins empty, so earlier elections do not matter to it.
       const doubt = new LastCopyDoubt(this.#hasBegun ? values.partitionEpoch : 0);
-      replica = { topic, partition, isWanted, isReplicated: false, leaving: null, doubt };
+      replica = { topic, partition, isWanted, isReplicated: false, leaving: null, isFromCrash: false, doubt };
       this.#replicas.set(slot, replica);
     }
     replica.doubt.update(config.nodeId, values);
@@ -175,6 +186,7 @@ export class LocalReplicas {
     const { recoveryPoints, memory, foundLogs } = this.#options;
     const name = nameOf(replica);
     replica.doubt.placed();
+    replica.isFromCrash = found?.needsRecovery === true;
     // If a directory failed at the start, a log that was not found may be in it. It is offline then, and not empty.
     const missing = found === null && this.withoutLog.has(slot) ? this.#failedDirectory() : -1;
     row.logDirectory = missing >= 0 ? missing : (found?.directory ?? this.#emptiestDirectory());
@@ -187,7 +199,7 @@ export class LocalReplicas {
     row.logEndOffset = found?.needsRecovery === false ? found.recoveryPoint : 0;
     if (foundLogs.mayBeListed(row.logDirectory, name)) this.#forgetFormer(slot, replica, row.logDirectory);
     if (missing >= 0) row.state = replicaState.offline;
-    else if (found?.needsRecovery === true) {
+    else if (replica.isFromCrash) {
       row.state = replicaState.recovering;
       this.recovering.add(slot);
     } else if (this.leaving?.isLeaving(name) === true) {
@@ -195,7 +207,7 @@ export class LocalReplicas {
       this.#waiting.set(name, slot);
       this.opening.add(slot);
     } else {
-      row.state = this.numbers.request(slot, replica.topic.name, replica.partition, true);
+      row.state = this.numbers.request(slot, replica.topic.name, replica.partition);
       // No shard reports a log that it never opens. But other replicas must take over, and the status must show it.
       if (row.state === replicaState.offline) memory.notices.post(CONTROL, slot);
       else this.opening.add(slot);
@@ -337,9 +349,7 @@ export class LocalReplicas {
     const row = table.row(slot);
     const replica = this.#replicas.get(slot);
     const needsNumber = state === replicaState.opening && replica !== undefined;
-    row.state = needsNumber
-      ? this.numbers.request(slot, replica.topic.name, replica.partition, !this.recovering.has(slot))
-      : state;
+    row.state = needsNumber ? this.numbers.request(slot, replica.topic.name, replica.partition) : state;
     row.publish();
     this.recovering.delete(slot);
     notices.post(row.owner, slot);

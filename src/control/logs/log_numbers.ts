@@ -45,8 +45,8 @@ export class LogNumbers {
   readonly #ordinary = new Set<number>();
   /** Those of the ordinary ones that belong to `__transaction_state`. */
   readonly #ofTransactions = new Set<number>();
-  /** The logs that wait for a number, by row, the first one first. Those that were recovered after a crash are touched. */
-  readonly #waiting = new Map<number, { readonly topic: string; readonly isUntouched: boolean }>();
+  /** The topics of the logs that wait for a number, by row, in the order of their requests. */
+  readonly #waiting = new Map<number, string>();
   /** Rows of the logs that keep their numbers only until their deletion is complete. */
   readonly #leaving = new Set<number>();
   /** Whether the administrator knows that logs are offline. */
@@ -68,11 +68,6 @@ export class LogNumbers {
 
   isWaiting(slot: number): boolean {
     return this.#waiting.has(slot);
-  }
-
-  /** Whether the log waits for a number, and nobody has touched it since it was closed cleanly. */
-  isUntouched(slot: number): boolean {
-    return this.#waiting.get(slot)?.isUntouched === true;
   }
 
   /**
@@ -104,12 +99,12 @@ export class LogNumbers {
    * - `recovering` if deleted logs will soon leave enough numbers, so that the row belongs to control until then;
    * - `offline` otherwise.
    */
-  request(slot: number, topic: string, partition: number, isUntouched: boolean): number {
+  request(slot: number, topic: string, partition: number): number {
     const { slots, log } = this.#options;
     if (this.admit(slot, topic) && slots.numberLog(slot)) return replicaState.opening;
     if (this.#waiting.size === 0) this.#isTold = false;
     const isSoon = this.#leaving.size > this.#waiting.size;
-    this.#waiting.set(slot, { topic, isUntouched });
+    this.#waiting.set(slot, topic);
     if (isSoon) return replicaState.recovering;
     if (!this.#isTold) {
       this.#isTold = true;
@@ -133,7 +128,7 @@ export class LogNumbers {
     this.#ofTransactions.delete(slot);
     if (!this.#admitted.delete(slot)) return;
     slots.freeLogNumber(slot);
-    for (const [next, { topic }] of this.#waiting) {
+    for (const [next, topic] of this.#waiting) {
       if (!this.admit(next, topic)) continue;
       this.#waiting.delete(next);
       slots.numberLog(next);

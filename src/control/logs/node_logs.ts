@@ -293,8 +293,8 @@ export class NodeLogs {
   /** Marks the stop as clean, which must be the last thing that is written. Returns null, or why it is not clean. */
   markClean(brokerEpoch: number): LogFailure | null {
     const { ports, foundation } = this.#options;
-    const { numbers } = foundation.localReplicas;
-    if (this.#isOpen) return this.#checkpoints.markClean(brokerEpoch, (slot) => numbers.isUntouched(slot));
+    const { localReplicas } = foundation;
+    if (this.#isOpen) return this.#checkpoints.markClean(brokerEpoch, (slot) => localReplicas.needsNoClosing(slot));
     restoreCleanMarks(ports, foundation.directories);
     return null;
   }

@@ -271,6 +271,10 @@ export class OwnedPartitions {
     return this.#canOpenNext || (!this.#isClosing && this.#toGiveUp.length > 0);
   }
 
+  get isCreatingLogs(): boolean {
+    return this.#claims.underWay > 0;
+  }
+
   get hasDirectoryNews(): boolean {
     return this.#watch.hasNews;
   }

@@ -19,7 +19,7 @@ function node(descriptorsMax: number, max = 2000) {
   });
   const open = (topic: string, length: number): number[] =>
     Array.from({ length }, () => slots.allocate(1, 0, replicaState.absent)).filter(
-      (slot, partition) => numbers.request(slot, topic, partition, true) === replicaState.opening,
+      (slot, partition) => numbers.request(slot, topic, partition) === replicaState.opening,
     );
   return { numbers, numbered, open, slots };
 }
