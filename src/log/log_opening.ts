@@ -372,6 +372,7 @@ export class LogOpening {
     let hasTransaction = false;
     const visit = (scanner: BatchScanner): boolean => {
       if (checksCrc && this.#isOffsetRaised(file, size, segment.nextOffset, next)) return false;
+      if (checksCrc && this.#fakesRecoveryPoint(file, size, segment.nextOffset)) return false;
       if (checksCrc) return this.#recovered(scanner, segment.nextOffset);
       // No CRC is checked here, so a marker that says "commit" does not prove that nothing was aborted.
       hasTransaction ||= scanner.isOfTransaction;
@@ -432,7 +433,8 @@ export class LogOpening {
   #dropAfter(segment: Segment, later: readonly number[], isWhole: boolean, wasTrusted: boolean): LogFailure | null {
     const { disk, directory } = this.#options;
     const path = segmentPath(directory, later[0]!, '.log');
-    if (!this.#mayCutAt(segment.nextOffset)) {
+    // A damaged header can put the end of a synced segment beyond the next one, and beyond the recovery point.
+    if (!this.#mayCutAt(Math.min(segment.nextOffset, later[0]! - 1))) {
       const detail =
         segment.nextOffset > later[0]!
           ? `this segment begins before the previous one ends, at offset ${segment.nextOffset}`
@@ -538,6 +540,21 @@ export class LogOpening {
     if (baseOffset === previousEnd || this.#expectsSyncedBatchAt(previousEnd)) return false;
     const following = position + bytes < size ? storedOffsetAt(file, position + bytes) : nextSegment;
     return following === previousEnd + lastOffset + 1 - baseOffset;
+  }
+
+  /**
+   * Returns whether the scanner's batch reaches the recovery point only by a damaged header: a sound batch with an earlier
+   * offset follows it. The synced batches behind it would otherwise be cut off as a torn tail.
+   */
+  #fakesRecoveryPoint(file: File, size: number, previousEnd: number): boolean {
+    const { kernels, recoveryPoint } = this.#options;
+    const { lastOffset, position, bytes } = this.#scanner;
+    if (previousEnd >= recoveryPoint || lastOffset + 1 < recoveryPoint || position + bytes === size) return false;
+    const followingOffset = storedOffsetAt(file, position + bytes);
+    if (followingOffset <= previousEnd || followingOffset > Math.min(lastOffset, recoveryPoint)) return false;
+    const following = new BatchScanner(kernels);
+    following.begin(file, position + bytes, size, 0, 0);
+    return following.next();
   }
 
   #expectsSyncedBatchAt(offset: number): boolean {

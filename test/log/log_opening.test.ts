@@ -578,3 +578,27 @@ test('recovery, reads and lookups work with batches of magic 0 and 1', () => {
   );
   assert.equal(machine.open(config).logEndOffset, 20);
 });
+
+test('a synced batch whose damaged offsets reach the recovery point does not make the rest a torn tail (I13)', () => {
+  // The last bytes of the batch's offset and of its last offset delta.
+  for (const at of [7, 26]) {
+    for (const gapsAllowed of [false, true]) {
+      for (const excess of [0, 64]) {
+        for (let damaged = 0; damaged < 19; damaged++) {
+          const { machine, log, batches, nextOffsets } = written();
+          const [end, recoveryPoint] = [nextOffsets[damaged]!, log.logEndOffset];
+          const paths = log.segments.map(({ baseOffset }) => pathOf(baseOffset, '.log'));
+          const path = paths[log.segments.findIndex(({ nextOffset }) => nextOffset >= end)]!;
+          machine.restart();
+          const bytes = machine.contents(path).slice();
+          bytes[Buffer.from(bytes).indexOf(batches[damaged]!) + at]! += recoveryPoint - end + excess;
+          machine.put(path, bytes);
+          const sizes = (): number[] => paths.map((each) => machine.contents(each).length);
+          const before = sizes();
+          machine.tryOpen({ ...config, gapsAllowed }, { recoveryPoint });
+          assert.deepEqual(sizes(), before, `byte ${at} of batch ${damaged}`);
+        }
+      }
+    }
+  }
+});
