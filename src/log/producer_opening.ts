@@ -300,6 +300,8 @@ export class ProducerOpening implements OpenedProducers {
       if (this.state.size > this.#countMax) this.#forgetOlderHalf();
     }
     file.close();
+    // The first sign of a transaction may be behind the damaged header.
+    if (scanner.stopped === 'invalid') error ??= this.#check();
     return error ?? scanner.error;
   }
 

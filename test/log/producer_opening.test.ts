@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { LogFailure } from '../../src/log/log_failure.ts';
 import type { PartitionLog } from '../../src/log/partition_log.ts';
 import { segmentPath } from '../../src/log/segment_names.ts';
-import { ATTRIBUTES_AT, PRODUCER_ID_AT, RECORDS_AT } from '../../src/protocol/record_batch.ts';
+import { ATTRIBUTES_AT, MAGIC_AT, PRODUCER_ID_AT, RECORDS_AT } from '../../src/protocol/record_batch.ts';
 import { inArena, makeBatch } from './batches.ts';
 import { directory, LogMachine } from './log_machine.ts';
 import { writeMarker, writeRecord } from './transaction_writes.ts';
@@ -119,4 +119,17 @@ test('without compaction, a snapshot serves although its transaction is still op
   assert.equal(machine.flush(log) ?? machine.deleteOldest(log, 1), null);
   machine.restart();
   assert.equal(machine.open({}, { recoveryPoint: 2 }).producers.state.get(1)?.transactionFirstOffset, 0);
+});
+
+test('a damaged header does not hide the first transaction of a log from a truncation (I7)', () => {
+  const machine = new LogMachine(1);
+  const log = machine.open({ indexIntervalBytes: 1 });
+  const batches = [0, 1].map((baseOffset) => makeBatch({ baseOffset, timestamps: [1000] }));
+  const { memory, start, end } = inArena(batches);
+  log.stage(memory, start, end);
+  assert.equal(machine.commit(log), null);
+  for (const id of [1, 2, 3]) writeRecord(machine, log, id);
+  const position = batches[0]!.length;
+  machine.storage.file(logPath)!.flipBit(position + MAGIC_AT, 4);
+  assertRefused(machine.truncate(log, 4), position);
 });
