@@ -101,10 +101,9 @@ export class ConfigValidation {
         const isOfOneBroker = name !== '';
         // The start file of another broker is not known here. That broker has checked the change itself.
         const isOther = isOfOneBroker && Number(name) !== nodeId;
-        if (isOther && !isRegistered(Number(name)) && [...entries].some(([key, text]) => present.get(key) !== text)) {
-          return invalidRequest(
-            `Node ${name} is neither a broker nor the active controller, so its configs can only be removed`,
-          );
+        const unchecked = isOther && !isRegistered(Number(name)) ? uncheckedChangeProblem(entries, present) : null;
+        if (unchecked !== null) {
+          return invalidRequest(`Node ${name} is neither a broker nor the active controller, so ${unchecked}`);
         }
         const before = dynamic(isOfOneBroker ? Number(name) : nodeId);
         const after = isOfOneBroker ? { ...before, node: entries } : { ...before, cluster: entries };
@@ -184,6 +183,30 @@ export class ConfigValidation {
     }
     return null;
   }
+}
+
+/** Returns why a change is unsafe if nobody can check it against the node's start file, or null. */
+function uncheckedChangeProblem(
+  entries: ReadonlyMap<string, string>,
+  present: ReadonlyMap<string, string>,
+): string | null {
+  if ([...entries].some(([name, text]) => present.get(name) !== text)) return 'its configs can only be removed';
+  const removed = new Set([...present.keys()].filter((name) => !entries.has(name)).map(familyOf));
+  const left = [...entries.keys()].filter((name) => removed.has(familyOf(name)));
+  if (left.length === 0) return null;
+  const names = left.slice(0, LISTED_NAMES_MAX).map((name) => quoted(name));
+  return `the configs that would stay cannot be checked. Also remove ${names.join(', ')} in the same request`;
+}
+
+const LISTED_NAMES_MAX = 20;
+
+/** Returns the same text for configs that must fit each other, such as a store and its password. */
+function familyOf(name: string): string {
+  if (name === 'max.connections.per.ip.overrides') return 'max.connections.per.ip';
+  const key = readListenerKey(name);
+  // Removing `ssl.client.auth` can open the listener, so no other removal demands it.
+  if (key === null || !key.base.name.startsWith('ssl.') || key.base.name === 'ssl.client.auth') return name;
+  return `${key.listener} ${key.base.name.startsWith('ssl.truststore.') ? 'trust' : 'keys'}`;
 }
 
 function changedDefaultsProblem(

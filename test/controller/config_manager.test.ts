@@ -438,3 +438,23 @@ test('the stored configs of a node that is no registered broker can be removed, 
   assert.deepEqual(cluster.change(broker, '77', remove(name)), DONE);
   assert.match(cluster.change(broker, '77', set(name, '/new'))[1], /no such broker/);
 });
+
+test('configs of a standby controller that depend on each other can only be removed together', () => {
+  const cluster = new Cluster();
+  const groups: Record<string, string>[] = [
+    { 'listener.name.c.ssl.truststore.location': '/trust', 'listener.name.C.ssl.truststore.password': 'a' },
+    { 'listener.name.d.ssl.truststore.location': '', 'listener.name.d.ssl.truststore.certificates': 'pem' },
+    { 'listener.name.c.ssl.keystore.location': '/keys', 'listener.name.c.ssl.key.password': 'b' },
+    { 'max.connections.per.ip': '0', 'max.connections.per.ip.overrides': '127.0.0.1:9' },
+  ];
+  cluster.configs.set(broker, '77', 'listener.name.c.ssl.client.auth', 'required');
+  for (const [name, text] of groups.flatMap((group) => Object.entries(group))) {
+    cluster.configs.set(broker, '77', name, text);
+  }
+  for (const names of groups.map((group) => Object.keys(group))) {
+    for (const [at, name] of names.entries()) {
+      assert.match(cluster.change(broker, '77', remove(name))[1], new RegExp(`Also remove ${names[1 - at]} in`));
+    }
+    assert.deepEqual(cluster.change(broker, '77', ...names.map((name) => remove(name))), DONE);
+  }
+});
