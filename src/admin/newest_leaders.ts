@@ -1,6 +1,7 @@
 import type { MetadataResponse } from '../protocol/schema/03_metadata.ts';
 import type { ClusterClient } from './cluster_client.ts';
-import { partitionName, partitionsOf, type PartitionState } from './partitions.ts';
+import { partitionName, partitionsOf, partitionStates, type PartitionState } from './partitions.ts';
+import type { MissingNode } from './shapes/common.ts';
 
 /**
  * Returns the topics of a response with the newest leaders that any of their brokers knows. A broker that is cut off from the
@@ -48,4 +49,28 @@ export async function withoutOfflineLeaders(
     for (const one of led.get(nodeId)!) if (leaders.get(partitionName(one)) === null) offline.add(one);
   });
   return partitions.map((one) => (offline.has(one) ? { ...one, leader: null } : one));
+}
+
+/**
+ * Asks the replicas in sync whether their logs are offline, and returns those brokers by `partitionName`. Such a replica can stay
+ * in the ISR under a controller of Apache Kafka, and below `metadata.version` 3.7-IV2.
+ *
+ * @param silent the brokers that are not asked
+ */
+export async function offlineInSync(
+  cluster: ClusterClient,
+  partitions: readonly PartitionState[],
+  silent: readonly MissingNode[],
+): Promise<Map<string, number[]>> {
+  const offline = new Map<string, number[]>();
+  const hosts = new Set(partitions.flatMap(({ isr }) => isr)).difference(new Set(silent.map(({ nodeId }) => nodeId)));
+  await cluster.gather(hosts, async (nodeId) => {
+    const hosted = partitions.filter(({ isr }) => isr.includes(nodeId));
+    const { topics } = await cluster.metadataAt(nodeId, [...new Set(hosted.map(({ topic }) => topic))]);
+    const states = partitionStates(topics);
+    for (const name of hosted.map(partitionName)) {
+      if (states.get(name)?.offlineReplicas.includes(nodeId)) offline.set(name, [...(offline.get(name) ?? []), nodeId]);
+    }
+  });
+  return offline;
 }

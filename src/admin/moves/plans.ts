@@ -4,7 +4,7 @@ import type { ClusterClient } from '../cluster_client.ts';
 import { isForeign } from '../live/own_apis.ts';
 import { cordonedBrokers, replicaSizes } from '../log_dirs.ts';
 import { listMembers } from '../members.ts';
-import { withoutOfflineLeaders } from '../newest_leaders.ts';
+import { offlineInSync, withoutOfflineLeaders } from '../newest_leaders.ts';
 import { existingTopics, partitionName, partitionsOf, partitionsText, type PartitionState } from '../partitions.ts';
 import type { MissingNode } from '../shapes/common.ts';
 import type { Assignment, MoveGoal, MovePlan, PartitionOutcomes } from '../shapes/reassignments.ts';
@@ -59,7 +59,7 @@ export async function planMoves(cluster: ClusterClient, goal: MoveGoal): Promise
   if (thinned.length > 0) warnings.push(`${partitionsText(thinned)} will have fewer replicas than now`);
 
   const { bytesOf, missing } = await replicaSizes(cluster, moves);
-  checkSurvivors(moves.filter(onlyRemoves), missing);
+  await checkSurvivors(cluster, moves.filter(onlyRemoves), missing);
   const planned = moves.map(({ topic, partition, leader, replicas: from, to }) => {
     const bytes = bytesOf({ topic, partition }, leader);
     return { topic, partition, replicas: to, from, copyBytes: bytes && bytes * addedReplicas(from, to).length };
@@ -83,7 +83,7 @@ export async function startMoves(
   const removals = moves.filter(onlyRemoves);
   const copies = moves.filter(({ replicas, to }) => addedReplicas(replicas, to).length > 0);
   const { missing } = await replicaSizes(cluster, [...removals, ...copies]);
-  checkSurvivors(removals, missing);
+  await checkSurvivors(cluster, removals, missing);
   const refused = refusedCopies(copies, missing);
   const safe = moves.filter((move) => !refused.has(move));
   const outcomes = await alterReassignments(cluster, safe, ({ to }) => to);
@@ -184,13 +184,26 @@ function onlyRemoves({ replicas, to }: Move): boolean {
 }
 
 /** A dead broker counts as in sync until it is fenced. Not every controller waits for that before it removes the other copies. */
-function checkSurvivors(removals: readonly Move[], missing: readonly MissingNode[]): void {
+async function checkSurvivors(
+  cluster: ClusterClient,
+  removals: readonly Move[],
+  missing: readonly MissingNode[],
+): Promise<void> {
+  const offline = await offlineInSync(cluster, removals, missing);
   const reasons = new Map(missing.map(({ nodeId, why }) => [nodeId, why]));
   for (const move of removals) {
-    const survivors = move.to.filter((id) => move.isr.includes(id));
+    const name = partitionName(move);
+    const unreadable = offline.get(name) ?? [];
+    const survivors = move.to.filter((id) => move.isr.includes(id) && !unreadable.includes(id));
+    if (survivors.length === 0) {
+      throw new AdminError(
+        'conflict',
+        `${name} would keep no readable replica: its log is offline on broker ${unreadable.join()}`,
+      );
+    }
     if (survivors.some((id) => !reasons.has(id))) continue;
     const why = reasons.get(survivors[0]!);
-    throw new AdminError('conflict', `${partitionName(move)} would keep no replica that answers: ${why}`);
+    throw new AdminError('conflict', `${name} would keep no replica that answers: ${why}`);
   }
 }
 

@@ -11,6 +11,7 @@ import { accepted, AdminError, orFailure } from '../admin_error.ts';
 import type { ClusterClient } from '../cluster_client.ts';
 import { topicConfigs } from '../configs.ts';
 import { replicaSizes } from '../log_dirs.ts';
+import { offlineInSync } from '../newest_leaders.ts';
 import { changeInBatches, outcomeOf } from '../partition_changes.ts';
 import {
   byTopic,
@@ -89,12 +90,16 @@ export function alterReassignments<Item extends TopicPartition>(
  */
 export async function cancelMoves(cluster: ClusterClient, moves: readonly OngoingMove[]): Promise<PartitionOutcomes> {
   // A dead broker counts as in sync until it is fenced.
-  const silent = new Set((await replicaSizes(cluster, moves)).missing.map(({ nodeId }) => nodeId));
+  const { missing } = await replicaSizes(cluster, moves);
+  const silent = new Set(missing.map(({ nodeId }) => nodeId));
   // A broker that was cut off can reach the controller before it has the newest metadata.
   const ofLeaders = await inSyncAtReceivers(cluster, moves, silent);
   // This comes last, because silent brokers delay the questions above by seconds.
   const { brokers, topics } = await cluster.metadata([...new Set(moves.map(({ topic }) => topic))]);
-  const inSync = new Map(topics.flatMap(partitionsOf).map((one) => [partitionName(one), one.isr]));
+  const names = new Set(moves.map(partitionName));
+  const states = topics.flatMap(partitionsOf).filter((one) => names.has(partitionName(one)));
+  const inSync = new Map(states.map((one) => [partitionName(one), one.isr]));
+  const offline = await offlineInSync(cluster, states, missing);
   const doubts = await doubtsOf(cluster, moves, silent.intersection(new Set(brokers.map(({ nodeId }) => nodeId))));
   const safe: OngoingMove[] = [];
   const refused: PartitionOutcomes['partitions'] = [];
@@ -102,8 +107,8 @@ export async function cancelMoves(cluster: ClusterClient, moves: readonly Ongoin
     const name = partitionName(move);
     const isr = inSync.get(name);
     const danger =
-      dangerOfCancelling(move, isr, silent) ??
-      dangerOfCancelling(move, ofLeaders.get(name) ?? isr, silent) ??
+      dangerOfCancelling(move, isr, silent, offline.get(name)) ??
+      dangerOfCancelling(move, ofLeaders.get(name) ?? isr, silent, offline.get(name)) ??
       doubts.get(move);
     if (danger === undefined) safe.push(move);
     else refused.push({ topic: move.topic, partition: move.partition, error: `${name}: ${danger}` });
@@ -157,12 +162,17 @@ function dangerOfCancelling(
   { adding }: OngoingMove,
   isr: readonly number[] | undefined,
   silent: ReadonlySet<number>,
+  offline: readonly number[] = [],
 ): string | null {
   if (isr === undefined) return 'cannot tell whether cancelling loses records; that needs Describe on the topic';
   // The last replica leaves the ISR too (KIP-966), and Metadata does not tell which one that was.
   if (isr.length === 0) return 'no replica is in sync, so cancelling could lose records; start its brokers first';
   const isNew = (id: number): boolean => adding.includes(id);
-  if (adding.length === 0 || isr.some((id) => !isNew(id) && !silent.has(id))) return null;
+  const former = isr.filter((id) => !isNew(id) && !silent.has(id));
+  if (adding.length === 0 || former.some((id) => !offline.includes(id))) return null;
+  if (former.length > 0) {
+    return `its log is offline on broker ${former.join()}, so cancelling could delete the last copy; repair that log first`;
+  }
   return isr.some(isNew)
     ? 'only its new replicas are in sync, so cancelling would lose records; let a former one catch up first'
     : 'no replica in sync answers, so cancelling could delete the last copy; start its brokers first';

@@ -43,7 +43,7 @@ test('the last copy is not left to a broker that does not answer', async () => {
 
 test('a move is not cancelled by old metadata if a new replica leads and is alone in sync', async () => {
   const cluster = clusterWithSilentBroker([2], true);
-  const partitions = [{ partitionIndex: 0, leaderId: 1, replicaNodes: [1, 2], isrNodes: [1] }];
+  const partitions = [{ partitionIndex: 0, leaderId: 1, replicaNodes: [1, 2], isrNodes: [1], offlineReplicas: [] }];
   Object.assign(cluster, {
     ask: () => ({ errorCode: 0, results: [] }),
     metadataAt: () => ({ topics: [{ name: 't', partitions }] }),
@@ -123,4 +123,26 @@ test('a copy does not begin while no replica in sync answers', async () => {
   deepEqual(await errorsWith([1], 'it is silent'), ['t-0 cannot move until a replica in sync answers: it is silent']);
   deepEqual(await errorsWith([1, 2], 'it is silent'), [null]);
   deepEqual(await errorsWith([1], 'it is Apache Kafka or an older Millrace, which lets no node act'), [null]);
+});
+
+test('the last copy is not left to an offline log that still counts as in sync', async () => {
+  const withOfflineLog = (isrNodes: number[], isMoving: boolean) =>
+    Object.assign(clusterWithSilentBroker(isrNodes, isMoving), {
+      ask: () => ({ errorCode: 0, results: [] }),
+      metadataAt(nodeId: number) {
+        const offlineReplicas = nodeId === 2 ? [2] : [];
+        const partitions = [{ partitionIndex: 0, leaderId: 1, replicaNodes: [1, 2], isrNodes, offlineReplicas }];
+        return { topics: [{ name: 't', partitions }] };
+      },
+    });
+  const cluster = withOfflineLog([1, 2], false);
+  const onto = (nodeId: number) => [{ topic: 't', partition: 0, replicas: [nodeId] }];
+  const refusal = /its log is offline on broker 2/;
+  await rejects(planMoves(cluster, { kind: 'assign', partitions: onto(2) }), refusal);
+  await rejects(startMoves(cluster, onto(2)), refusal);
+  await startMoves(cluster, onto(1));
+  const move = { topic: 't', partition: 0, replicas: [1, 2], adding: [1], removing: [2] };
+  for (const isr of [[2], [1, 2]]) {
+    match(String((await cancelMoves(withOfflineLog(isr, true), [move])).partitions[0]?.error), refusal);
+  }
 });
