@@ -7,8 +7,15 @@ import { topicConfigs } from './configs.ts';
 import { askEach } from './live/own_apis.ts';
 import { listLogDirs } from './log_dirs.ts';
 import { withoutMoves } from './moves/reassignments.ts';
-import { withoutOfflineLeaders } from './newest_leaders.ts';
-import { existingTopics, mayHideTopics, partitionsOf, partitionsText, type PartitionState } from './partitions.ts';
+import { offlineInSync, withoutOfflineLeaders } from './newest_leaders.ts';
+import {
+  existingTopics,
+  mayHideTopics,
+  partitionName,
+  partitionsOf,
+  partitionsText,
+  type PartitionState,
+} from './partitions.ts';
 import { describeQuorum } from './quorum.ts';
 
 /** An entry of `unchecked`. */
@@ -40,6 +47,9 @@ export async function checkHealth(cluster: ClusterClient): Promise<ClusterHealth
   const directories = await unlessDenied(listLogDirs(cluster));
   const awake = brokers.filter(({ nodeId }) => directories?.items.some((one) => one.nodeId === nodeId));
   const conditions = await orFailure(askEach(cluster, awake, DESCRIBE_THREADS, {}));
+  const replicated = partitions.filter(({ isr }) => isr.length > 1);
+  const offlineLogs = await offlineInSync(cluster, replicated, directories?.missing ?? []);
+  const unreadable = replicated.filter((one) => offlineLogs.has(partitionName(one)));
   // Last, because it blocks the connection while the quorum has no leader.
   const quorum = await orFailure(unlessDenied(describeQuorum(cluster)));
   const underReplicated = quorum instanceof AdminError ? incomplete : await withoutMoves(cluster, incomplete);
@@ -53,6 +63,7 @@ export async function checkHealth(cluster: ClusterClient): Promise<ClusterHealth
     if (error !== null) problems.push(`${path} of broker ${nodeId} has failed (${error})`);
   }
   if (offline.length > 0) problems.push(`no leader: ${partitionsText(offline)}`);
+  if (unreadable.length > 0) problems.push(`offline logs that count as in sync: ${partitionsText(unreadable)}`);
   if (underMinIsr.length > 0) problems.push(`below min.insync.replicas: ${partitionsText(underMinIsr)}`);
   if (underReplicated.length > 0) problems.push(`replicas out of sync: ${partitionsText(underReplicated)}`);
   for (const [nodeId, { ailments }] of conditions instanceof AdminError ? [] : conditions.responses) {

@@ -8,6 +8,7 @@ import type { ClusterClient } from './cluster_client.ts';
 import { configList, describeConfigs } from './configs.ts';
 import { replicaSizes } from './log_dirs.ts';
 import { withoutMoves } from './moves/reassignments.ts';
+import { withoutOfflineLeaders } from './newest_leaders.ts';
 import { listOffsets } from './offsets.ts';
 import { checkedName, existingTopics, known, partitionsOf, type TopicMetadata } from './partitions.ts';
 import type { TopicRow } from './shapes/live.ts';
@@ -19,21 +20,28 @@ export type TopicSummary = Pick<
   'name' | 'isInternal' | 'partitions' | 'replicationFactor' | 'underReplicated' | 'offline'
 >;
 
-/** Only the controller knows the moves, and a list must not hang while there is none. */
-const MOVES_WAIT_MS = 1000;
+/** Only the controller knows the moves, and only a leader knows that its lone log is offline. A list must not hang with them. */
+const DETAILS_WAIT_MS = 1000;
 
 export async function listTopics(cluster: ClusterClient): Promise<TopicSummary[]> {
   const topics = await existingTopics(cluster, null);
-  const summaries = topics.map(summaryOf);
-  if (summaries.every(({ underReplicated }) => underReplicated === 0)) return summaries;
-  const incomplete = topics.flatMap(partitionsOf).filter(({ isr, replicas }) => isr.length < replicas.length);
+  const partitions = topics.flatMap(partitionsOf);
+  const incomplete = partitions.filter(({ isr, replicas }) => isr.length < replicas.length);
   using fork = cluster.fork();
-  const lagging = await Promise.race([
-    withoutMoves(fork, incomplete),
-    fork.pause(MOVES_WAIT_MS).then(() => incomplete),
+  const late = fork.pause(DETAILS_WAIT_MS);
+  const [lagging, confirmed] = await Promise.all([
+    Promise.race([withoutMoves(fork, incomplete), late.then(() => incomplete)]),
+    // An advertised address can reject this client, which must not fail the list.
+    Promise.race([orFailure(withoutOfflineLeaders(fork, partitions)), late.then(() => partitions)]),
   ]);
-  const ofTopic = Map.groupBy(lagging, ({ topic }) => topic);
-  return summaries.map((one) => ({ ...one, underReplicated: ofTopic.get(one.name)?.length ?? 0 }));
+  const leaderless = (confirmed instanceof AdminError ? partitions : confirmed).filter(({ leader }) => leader === null);
+  const laggingOf = Map.groupBy(lagging, ({ topic }) => topic);
+  const leaderlessOf = Map.groupBy(leaderless, ({ topic }) => topic);
+  return topics.map((topic) => ({
+    ...summaryOf(topic),
+    underReplicated: laggingOf.get(topic.name)?.length ?? 0,
+    offline: leaderlessOf.get(topic.name)?.length ?? 0,
+  }));
 }
 
 export async function describeTopic(cluster: ClusterClient, name: string): Promise<TopicDescription> {
@@ -121,15 +129,13 @@ export async function addPartitions(
   return { topic, count, dryRun };
 }
 
-function summaryOf({ name, isInternal, partitions }: TopicMetadata): TopicSummary {
+function summaryOf({ name, isInternal, partitions }: TopicMetadata): Omit<TopicSummary, 'underReplicated' | 'offline'> {
   return {
     name,
     isInternal,
     partitions: partitions.length,
     // A partition has more replicas while it moves.
     replicationFactor: partitions.reduce((least, one) => Math.min(least || Infinity, one.replicaNodes.length), 0),
-    underReplicated: partitions.filter(({ isrNodes, replicaNodes }) => isrNodes.length < replicaNodes.length).length,
-    offline: partitions.filter(({ leaderId }) => leaderId < 0).length,
   };
 }
 

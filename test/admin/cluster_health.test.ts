@@ -2,6 +2,7 @@ import { deepEqual } from 'node:assert/strict';
 import { test } from 'node:test';
 import { ClusterClient } from '../../src/admin/cluster_client.ts';
 import { checkHealth } from '../../src/admin/cluster_health.ts';
+import { listTopics } from '../../src/admin/topics.ts';
 import { ErrorCode } from '../../src/protocol/errors.ts';
 
 test('a quorum without a leader is called that, a failed directory is named once, and hidden topics are unchecked', async () => {
@@ -31,4 +32,31 @@ test('a quorum without a leader is called that, a failed directory is named once
     '/b of broker 1 has failed (KAFKA_STORAGE_ERROR)',
     'broker 1 has a full log directory',
   ]);
+});
+
+/** Only broker 1 knows that its log of `t-0` is offline. */
+function clusterWithOfflineLog(replicaNodes: number[]): ClusterClient {
+  const view = (leaderId: number, offlineReplicas: number[]) => {
+    const partitions = [{ partitionIndex: 0, leaderId, replicaNodes, isrNodes: replicaNodes, offlineReplicas }];
+    return Promise.resolve({ topics: [{ name: 't', errorCode: 0, partitions }] });
+  };
+  const topics = [{ partitions: [{ errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER }] }];
+  const methods = {
+    askAny: () => Promise.resolve({ errorCode: 0, brokers: [], results: [], resources: [], topics }),
+    metadata: () => view(1, []),
+    metadataAt: (nodeId: number) => (nodeId === 1 ? view(-1, [1]) : view(1, [])),
+    fork: () => methods,
+    pause: () => new Promise(() => {}),
+    [Symbol.dispose]() {},
+  };
+  return Object.setPrototypeOf(methods, ClusterClient.prototype) as ClusterClient;
+}
+
+test('an offline log that counts as in sync is a problem', async () => {
+  const { problems } = await checkHealth(clusterWithOfflineLog([1, 2]));
+  deepEqual(problems.at(-1), 'offline logs that count as in sync: t-0');
+});
+
+test('a list of topics counts a lone offline log', async () => {
+  deepEqual((await listTopics(clusterWithOfflineLog([1])))[0]!.offline, 1);
 });
