@@ -79,12 +79,22 @@ export async function startMoves(
     assignments.map(({ topic }) => topic),
   );
   const partitions = await withoutOfflineLeaders(cluster, topics.flatMap(partitionsOf));
-  const moves = checkedMoves(assignments, partitions, await registeredBrokers(cluster));
+  // A partition that has lost its leader since the plan must not hold up the others.
+  const leaderless = new Map(
+    partitions.filter(({ leader }) => leader === null).map((one) => [partitionName(one), one]),
+  );
+  const led = assignments.filter((one) => !leaderless.has(partitionName(one)));
+  const moves = checkedMoves(led, partitions, await registeredBrokers(cluster));
   const removals = moves.filter(onlyRemoves);
   const copies = moves.filter(({ replicas, to }) => addedReplicas(replicas, to).length > 0);
   const { missing } = await replicaSizes(cluster, [...removals, ...copies]);
   await checkSurvivors(cluster, removals, missing);
   const refused = refusedCopies(copies, missing);
+  for (const { replicas: to, ...partition } of assignments) {
+    const state = leaderless.get(partitionName(partition));
+    if (state === undefined || state.replicas.join() === to.join()) continue;
+    refused.set({ ...state, to }, `${partitionName(state)} cannot move: it has no leader`);
+  }
   const safe = moves.filter((move) => !refused.has(move));
   const outcomes = await alterReassignments(cluster, safe, ({ to }) => to);
   const failures = Array.from(refused, ([{ topic, partition }, error]) => ({ topic, partition, error }));

@@ -105,7 +105,9 @@ test('a partition does not move if only its leader knows that its log is offline
   });
   const partitions = [{ topic: 't', partition: 0, replicas: [1] }];
   await rejects(planMoves(cluster, { kind: 'assign', partitions }), /has no leader/);
-  await rejects(startMoves(cluster, partitions), /has no leader/);
+  deepEqual((await startMoves(cluster, partitions)).partitions, [
+    { topic: 't', partition: 0, error: 't-0 cannot move: it has no leader' },
+  ]);
 });
 
 test('a copy does not begin while no replica in sync answers', async () => {
