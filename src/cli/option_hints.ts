@@ -10,6 +10,8 @@ export function optionHint(option: string, program: Command, args: readonly stri
   if (command === undefined) return null;
   const name = path.map((one) => one.name()).join(' ');
   const has = (flag: string): boolean => command.options.some(({ short, long }) => flag === short || flag === long);
+  const isSwitch = command.options.some(({ long, required, optional }) => long === option && !required && !optional);
+  if (isSwitch && args.some((one) => one.startsWith(`${option}=`))) return 'write it without a value, or leave it out';
   if (has(option)) return `write it after '${name}'`;
 
   const verb = command.commands.find((one) => args.includes(`--${one.name()}`));

@@ -74,6 +74,7 @@ test('an option that stands too early, or is one of another tool, gets a hint', 
   for (const [line, hint] of [
     ['-b a:1 topic list', "write it after 'topic list'"],
     ['txn --profile=p list', "write it after 'transaction list'"],
+    ['topic create t --dry-run=false', 'write it without a value, or leave it out'],
     ['-o json topic list', 'write -o json after the command'],
     ['config show -o json', '--override here; with topic, group and the like, write -o json after the command'],
     ['topic --bootstrap-server a:1 --list', "write 'millrace topic list', and then the options"],
