@@ -9,7 +9,7 @@ import { baseOffsetOf, segmentPath } from './segment_names.ts';
 /**
  * Removes the zeros that a crash has left behind the last batch of a log (`file_growth.ts`), and nothing else. For a log
  * that is not recovered because it becomes a stray one: Apache Kafka opens stray logs too, and after a clean stop such
- * zeros end its start. Blocks.
+ * zeros end its start. Blocks, but does not wait for the sync.
  */
 export function removePadding(disk: Disk, kernels: Kernels, directory: string): DiskError | null {
   const names = fileNames(disk, directory);
@@ -28,7 +28,11 @@ export function removePadding(disk: Disk, kernels: Kernels, directory: string): 
     if (scanner.stopped !== 'invalid' || (!hasBatch && scanner.position > 0)) return scanner.error;
     const isPadded = isPadding(file, scanner.position, size);
     if (isPadded instanceof DiskError) return isPadded;
-    return isPadded ? (file.truncate(scanner.position) ?? file.sync()) : null;
+    if (!isPadded) return null;
+    const error = file.truncate(scanner.position);
+    // If the sync fails, only the zeros can return.
+    if (error === null) file.syncLater(() => {});
+    return error;
   };
   const size = file.size();
   const error = size instanceof DiskError ? size : trim(size);

@@ -14,7 +14,10 @@ test('the zeros behind a stray log are removed, but no damaged records', () => {
   machine.disk.makeDirectory(directory);
   const trimmed = (parts: Uint8Array[]): Uint8Array => {
     machine.put(path, concatenated(parts));
+    machine.storage.waits = () => assert.fail('control must not wait for a sync (I18)');
     assert.equal(removePadding(machine.disk, simKernels, directory), null);
+    machine.storage.waits = () => {};
+    machine.world.runAll();
     return machine.contents(path);
   };
   assert.deepEqual(trimmed([first!, second!, zeros]), concatenated([first!, second!]));
