@@ -96,19 +96,28 @@ export class GroupMember {
    * Returns null if the signal aborts first.
    */
   committed(partitions: readonly TopicPartition[], signal?: AbortSignal): Promise<(ReadPosition | null)[] | null> {
-    const topics = byTopic(partitions, ({ partition }) => partition).map((topic) => ({
+    const counts = this.#firstCounts;
+    const own = new Set(partitions.map(partitionName));
+    // This member may have only added partitions. The commits of the others then have the first count.
+    const others = [...counts]
+      .flatMap(([topic, length]) => Array.from({ length }, (_, partition) => ({ topic, partition })))
+      .filter((one) => !own.has(partitionName(one)));
+    const topics = byTopic([...partitions, ...others], ({ partition }) => partition).map((topic) => ({
       ...topic,
       partitionIndexes: topic.partitions,
     }));
     return this.#atCoordinator(this.#cluster, async (nodeId) => {
       if (signal?.aborted === true) return null;
-      const current = await this.#cluster.metadata(topics.map(({ name }) => name));
+      const current = await this.#cluster.metadata([...new Set(partitions.map(({ topic }) => topic))]);
       await checkAgreesOnIds(this.#cluster, nodeId, current.topics);
       const request = { groupId: this.#groupId, topics, requireStable: true };
       const response = this.#accepted(await this.#cluster.ask(nodeId, OFFSET_FETCH, request));
       const offsets = new Map<string, ReadPosition>();
       for (const { name, partitions: answers } of response.topics) {
         for (const answer of answers) {
+          const noted = parseFirstCount(answer.metadata);
+          if (noted < counts.get(name)!) counts.set(name, noted);
+          if (!own.has(`${name}-${answer.partitionIndex}`)) continue;
           if (answer.errorCode === ErrorCode.UNSTABLE_OFFSET_COMMIT) {
             throw new AdminError('unavailable', `group ${this.#groupId} has offsets in an open transaction`);
           }
@@ -118,7 +127,6 @@ export class GroupMember {
           }
         }
       }
-      await this.#learnFirstCounts(nodeId);
       return partitions.map((partition) => offsets.get(partitionName(partition)) ?? null);
     });
   }
@@ -126,19 +134,6 @@ export class GroupMember {
   /** Whether a partition was added after the group began to read its topic. Call `committed` first. */
   isAdded({ topic, partition }: TopicPartition): boolean {
     return partition >= this.#firstCounts.get(topic)!;
-  }
-
-  /** Reads the commits of other members too, because this one may have only added partitions. */
-  async #learnFirstCounts(nodeId: number): Promise<void> {
-    const counts = this.#firstCounts;
-    const topics = Array.from(counts, ([name, length]) => ({
-      name,
-      partitionIndexes: Array.from({ length }, (_, at) => at),
-    }));
-    const response = this.#accepted(await this.#cluster.ask(nodeId, OFFSET_FETCH, { groupId: this.#groupId, topics }));
-    for (const { name, partitions } of response.topics) {
-      for (const { metadata } of partitions) counts.set(name, Math.min(counts.get(name)!, parseFirstCount(metadata)));
-    }
   }
 
   /**

@@ -62,3 +62,9 @@ test('Ctrl-C ends the wait for committed offsets', async () => {
   const { member, signal } = memberWith([ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ErrorCode.NONE]);
   deepEqual(await member.committed([], signal), null);
 });
+
+test('one request fetches the offsets', async () => {
+  const errorCodes = [ErrorCode.NONE, ErrorCode.NONE];
+  await memberWith(errorCodes).member.committed([]);
+  deepEqual(errorCodes, [ErrorCode.NONE]);
+});
