@@ -1,8 +1,9 @@
 import { AdminError } from '../admin_error.ts';
 import type { ClusterClient } from '../cluster_client.ts';
 import { epochsBefore } from '../offset_epochs.ts';
-import { offsetsAt } from '../offsets.ts';
+import { listOffsets, offsetsAt } from '../offsets.ts';
 import { partitionName, partitionsText } from '../partitions.ts';
+import type { ReadPosition } from '../read_position.ts';
 import type { TopicPartition } from '../shapes/topics.ts';
 import type { ReadRange } from './fetched_records.ts';
 import { RecordReader, type ReaderOptions } from './record_reader.ts';
@@ -27,6 +28,23 @@ export function offsetsOf(
   if ('timeMs' in position) return offsetsAt(cluster, partitions, position.timeMs);
   if ('last' in position) return offsetsOfLast(cluster, partitions, position.last, options);
   return Promise.resolve(partitions.map(() => position.offset));
+}
+
+/** Adds the present ends of the partitions that `ends` lacks, by `partitionName`. If one is unavailable, adds the others and rejects. */
+export async function noteEnds(
+  cluster: ClusterClient,
+  partitions: readonly TopicPartition[],
+  ends: Map<string, ReadPosition>,
+  options: ReaderOptions,
+): Promise<void> {
+  const lacking = partitions.filter((one) => !ends.has(partitionName(one)));
+  if (lacking.length === 0 || options.signal?.aborted === true) return;
+  const { offsets } = await listOffsets(cluster, lacking, options.readsUncommitted ? 'latest' : 'stable');
+  const found = offsets.flatMap(({ offset, ...one }) => (offset === null ? [] : { ...one, offset, endOffset: offset }));
+  for (const one of await withEpochs(cluster, found, true)) {
+    ends.set(partitionName(one), { offset: one.offset, lastEpoch: one.lastEpoch ?? -1 });
+  }
+  for (const { error } of offsets) if (error !== null) throw error;
 }
 
 /**

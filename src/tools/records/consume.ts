@@ -14,7 +14,7 @@ import {
 import { cutWarning, type ReadPosition } from '../../admin/read_position.ts';
 import type { ReadRange } from '../../admin/records/fetched_records.ts';
 import { GroupMember, type Assignment } from '../../admin/records/group_member.ts';
-import { offsetsOf, rangesOf, withEpochs, type Position } from '../../admin/records/read_ranges.ts';
+import { noteEnds, offsetsOf, rangesOf, withEpochs, type Position } from '../../admin/records/read_ranges.ts';
 import { RecordReader, type ReaderOptions } from '../../admin/records/record_reader.ts';
 import type { TopicPartition } from '../../admin/shapes/topics.ts';
 import { countText } from '../../base/figures.ts';
@@ -52,6 +52,8 @@ interface Reading extends ReaderOptions {
   readonly interruption: AbortSignal;
   readonly group: string | undefined;
   readonly from: Position;
+  /** For `--from end`: the first end that this run has seen of each partition. A later one would skip the records in between. */
+  readonly firstEnds: Map<string, ReadPosition>;
   readonly until: readonly Position[];
   /** Writes a line to standard error. */
   readonly tell: (sentence: string) => void;
@@ -78,6 +80,7 @@ export async function consume(
     tell,
     ...bounds,
     group: options.group,
+    firstEnds: new Map(),
     topics,
     signal: printer.ended,
     readsUncommitted: options.uncommitted === true,
@@ -160,6 +163,9 @@ async function readInGroup(reading: Reading, groupId: string, { timeout }: Consu
   afterGrace(reading.interruption, SILENT_WAIT_MS, () =>
     tell(`Waiting to commit and leave group ${groupId}; another Ctrl-C stops at once.`),
   );
+  // A partition without an offset can come to this member much later. One that is unavailable now must not prevent the join.
+  const all = topics.flatMap((topic) => chosenOf(topic));
+  if (reading.from === 'end') await orFailure(noteEnds(cluster, all, reading.firstEnds, reading));
   tell(`Joining group ${groupId}, which commits what is written out.`);
   try {
     for (let assignment; (assignment = await member.join(signal)) !== null;) {
@@ -187,10 +193,11 @@ async function readAssignment(
 ): Promise<boolean> {
   const { cluster, until, printer } = reading;
   const signal = AbortSignal.any([reading.signal, revoked]);
-  const stored = await member.committed(partitions, reading.signal);
-  if (stored === null) return true;
-  const committed = await backToCuts(reading, partitions, stored);
+  const committed = await member.committed(partitions, reading.signal);
+  if (committed === null) return true;
   const ranges = await findRanges(reading, partitions, committed);
+  // After Ctrl-C there may be no ranges, and `Assigned` would claim that the start is committed.
+  if (ranges.length < partitions.length) return true;
   const passed = ranges.filter(({ offset, endOffset }) => offset > endOffset);
   if (passed.length > 0 && until.some((limit) => typeof limit === 'object' && 'timeMs' in limit)) {
     reading.warn?.(
@@ -213,7 +220,7 @@ async function readAssignment(
   return true;
 }
 
-/** Moves committed positions back to where their logs were cut. A fetch tells that too, but none is sent from the end or beyond it. */
+/** Moves positions back to where their logs were cut. A fetch tells that too, but none is sent from the end or beyond it. */
 async function backToCuts(
   { cluster, signal, patienceMs, warn }: Reading,
   partitions: readonly TopicPartition[],
@@ -231,24 +238,28 @@ async function backToCuts(
 }
 
 /** Waits for partitions without a leader, and returns no ranges after Ctrl-C. */
-function findRanges(
+async function findRanges(
   reading: Reading,
   partitions: readonly TopicPartition[],
   committed: readonly (ReadPosition | null)[],
 ): Promise<ReadRange[]> {
-  const { cluster, group, from, until, signal, patienceMs } = reading;
+  const { cluster, group, from, firstEnds, until, signal, patienceMs } = reading;
   const adviceFor = group === undefined ? undefined : (one: TopicPartition) => resetAdvice(group, one);
   const names = new Set(partitions.map(({ topic }) => topic));
   const topics = reading.topics.filter(({ name }) => names.has(name));
+  const fresh = partitions.filter((_, at) => !committed[at]);
+  if (from === 'end') await cluster.retrying(() => noteEnds(cluster, fresh, firstEnds, reading), patienceMs);
+  const known = partitions.map((one, at) => committed[at] ?? firstEnds.get(partitionName(one)) ?? null);
+  const positions = await backToCuts(reading, partitions, known);
   return cluster.retrying(async () => {
     if (signal.aborted) return [];
-    const starts = await offsetsOf(cluster, partitions, from, reading);
-    const offsets = starts.map((start, at) => committed[at]?.offset ?? start);
+    const starts = positions.includes(null) ? await offsetsOf(cluster, partitions, from, reading) : [];
+    const offsets = positions.map((position, at) => position?.offset ?? starts[at]!);
     const ranges = await rangesOf(cluster, partitions, offsets, until, reading, adviceFor);
     await checkSameTopics(cluster, topics);
     return withEpochs(
       cluster,
-      ranges.map((range, at) => ({ ...range, ...committed[at] })),
+      ranges.map((range, at) => ({ ...range, ...positions[at] })),
       true,
     );
   }, patienceMs);

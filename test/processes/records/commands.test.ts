@@ -361,6 +361,26 @@ describe('consume in a group', { timeout: hangLimitMs }, () => {
     equal((await member.stop()) + (await consume('widened -g widening --from end -e')), 'early\n');
   });
 
+  test('begins at the ends of its own start in a partition that it gets later', async () => {
+    await client.createTopic('awaited');
+    await produce('awaited', 'old');
+    await produce('blocking', 'one');
+    // A member that cannot write holds up the rebalance.
+    const [writing, written] = [Promise.withResolvers<null>(), Promise.withResolvers<null>()];
+    const beforeWrite = (): Promise<null> => {
+      writing.resolve(null);
+      return written.promise;
+    };
+    const slow = run('consume blocking -g awaiting -n 1', { beforeWrite });
+    await writing.promise;
+    const member = run('consume awaited -g awaiting --from end -e');
+    await member.printed(/Joining/);
+    await produce('awaited', 'meanwhile');
+    written.resolve(null);
+    await slow.text();
+    equal(await member.text(), 'meanwhile\n');
+  });
+
   test('suggests a reset for a commit beyond the end', async () => {
     await client.createTopic('overshot');
     await produce('overshot', 'only');
