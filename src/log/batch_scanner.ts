@@ -149,6 +149,11 @@ export class BatchScanner {
     return true;
   }
 
+  /** Checks the CRC of the current batch, which may take its header out of `view`. After a failed read, `error` is set. */
+  hasRightCrc(): boolean {
+    return this.loadWhole() && this.#checkCrc(this.position, this.bytes);
+  }
+
   #stop(why: ScanEnd): false {
     this.stopped = why;
     return false;

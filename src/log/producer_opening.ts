@@ -1,11 +1,13 @@
 import type { Disk } from '../port/disk.ts';
 import { DiskError } from '../port/disk.ts';
 import type { Kernels } from '../port/kernels.ts';
+import { PRODUCER_ID_AT } from '../protocol/record_batch.ts';
 import { areSame, readWholeFile } from './atomic_file.ts';
 import { BatchScanner, checkNone } from './batch_scanner.ts';
 import { LogFailure } from './log_failure.ts';
 import { mayLackMarkers } from './marker_search.ts';
 import type { ProducerEntry } from './producer_entry.ts';
+import { producerIdAt } from './producer_id.ts';
 import type { ProducerSavepoint } from './producer_savepoints.ts';
 import { ProducerState } from './producer_state.ts';
 import {
@@ -15,7 +17,6 @@ import {
   writeProducerSnapshot,
 } from './producer_snapshot.ts';
 import type { Segment } from './segment.ts';
-
 import { baseOffsetOf, segmentFileName, segmentPath } from './segment_names.ts';
 import {
   areSameChecksums,
@@ -295,7 +296,8 @@ export class ProducerOpening implements OpenedProducers {
       if (!this.#isChecked && scanner.isOfTransaction) error = this.#check();
       if (error !== null || (scanner.isControl && !scanner.loadWhole())) break;
       this.replayedBatches++;
-      const transaction = this.state.apply(scanner.view, scanner.at);
+      const transaction = this.#apply(scanner);
+      if (scanner.error !== null) break;
       if (transaction !== null) aborted.push(transaction);
       if (this.state.size > this.#countMax) this.#forgetOlderHalf();
     }
@@ -303,6 +305,20 @@ export class ProducerOpening implements OpenedProducers {
     // The first sign of a transaction may be behind the damaged header.
     if (scanner.stopped === 'invalid') error ??= this.#check();
     return error ?? scanner.error;
+  }
+
+  /**
+   * A damaged header could make the producer's next batch look like a duplicate, which would be acknowledged and dropped. So a
+   * header that the previous batch does not confirm needs a right CRC. Without one, its producer is forgotten.
+   */
+  #apply(scanner: BatchScanner): AbortedTransaction | null {
+    const { view, at, lastOffset } = scanner;
+    const isChecked = this.#isChecked || lastOffset >= (this.#options.checkedFrom ?? Infinity);
+    if (isChecked || !this.state.beginsSequence(view, at)) return this.state.apply(view, at);
+    const entry = this.state.obtain(producerIdAt(view, at + PRODUCER_ID_AT));
+    this.state.apply(view, at);
+    if (!scanner.hasRightCrc()) this.state.remove(entry);
+    return null;
   }
 
   /** Whether the indexes or the loaded producers show that the log has had transactions. */

@@ -1,6 +1,7 @@
 import {
   ATTRIBUTES_AT,
   baseOffsetOf,
+  baseSequenceOf,
   CONTROL_BIT,
   lastOffsetDeltaOf,
   lastSequenceOf,
@@ -104,6 +105,14 @@ export class ProducerState {
     this.#entries = noProducers;
     this.#undecided = null;
     this.endOffset = endOffset;
+  }
+
+  /** Whether the batch has a producer, and does not continue that producer's last batch. */
+  beginsSequence(view: DataView, at: number): boolean {
+    const producerId = batchIsLegacy(view, at) ? -1 : producerIdAt(view, at + PRODUCER_ID_AT);
+    if (producerId === -1) return false;
+    const entry = this.get(producerId);
+    return entry?.epoch !== producerEpochOf(view, at) || entry.lastSequence + 1 !== baseSequenceOf(view, at);
   }
 
   /**

@@ -3,7 +3,13 @@ import { test } from 'node:test';
 import { LogFailure } from '../../src/log/log_failure.ts';
 import type { PartitionLog } from '../../src/log/partition_log.ts';
 import { segmentPath } from '../../src/log/segment_names.ts';
-import { ATTRIBUTES_AT, MAGIC_AT, PRODUCER_ID_AT, RECORDS_AT } from '../../src/protocol/record_batch.ts';
+import {
+  ATTRIBUTES_AT,
+  BASE_SEQUENCE_AT,
+  MAGIC_AT,
+  PRODUCER_ID_AT,
+  RECORDS_AT,
+} from '../../src/protocol/record_batch.ts';
 import { inArena, makeBatch } from './batches.ts';
 import { directory, LogMachine } from './log_machine.ts';
 import { writeMarker, writeRecord } from './transaction_writes.ts';
@@ -101,13 +107,15 @@ test('a producer with a marker in the snapshot is enough to have the batches beh
 test('a log without transactions is opened without a check of its flushed records', () => {
   const machine = new LogMachine(1);
   const log = machine.open();
-  const batch = makeBatch({ baseOffset: 0, timestamps: [1000], producer: { id: 1, epoch: 0, baseSequence: 0 } });
-  const { memory, start, end } = inArena([batch]);
+  const batches = [0, 1].map((at) =>
+    makeBatch({ baseOffset: at, timestamps: [1000], producer: { id: 1, epoch: 0, baseSequence: at } }),
+  );
+  const { memory, start, end } = inArena(batches);
   log.stage(memory, start, end);
   assert.equal(machine.commit(log) ?? machine.flush(log), null);
-  machine.storage.file(logPath)!.flipBit(batch.length - 1, 0);
+  machine.storage.file(logPath)!.flipBit(end - start - 1, 0);
   machine.restart();
-  assert.equal(machine.open({}, { recoveryPoint: 1 }).producers.state.size, 1);
+  assert.equal(machine.open({}, { recoveryPoint: 2 }).producers.state.size, 1);
 });
 
 test('without compaction, a snapshot serves although its transaction is still open', () => {
@@ -132,4 +140,22 @@ test('a damaged header does not hide the first transaction of a log from a trunc
   const position = batches[0]!.length;
   machine.storage.file(logPath)!.flipBit(position + MAGIC_AT, 4);
   assertRefused(machine.truncate(log, 4), position);
+});
+
+test('a recovery forgets a producer whose damaged sequence could make its next batch a duplicate (I1)', () => {
+  for (let damaged = 0; damaged < 6; damaged++) {
+    const machine = new LogMachine(1);
+    const log = machine.open();
+    const batches = [1, 1, 1, 1, 1, 1, 2].map((id, at) =>
+      makeBatch({ baseOffset: at, timestamps: [1000], producer: { id, epoch: 0, baseSequence: at } }),
+    );
+    const { memory, start, end } = inArena(batches);
+    log.stage(memory, start, end);
+    assert.equal(machine.commit(log), null);
+    machine.restart();
+    machine.storage.file(logPath)!.flipBit(damaged * batches[0]!.length + BASE_SEQUENCE_AT + 3, 1);
+    const { state } = machine.open({}, { recoveryPoint: 7 }).producers;
+    assert.deepEqual([state.get(1)?.lastSequence, state.get(2)?.lastSequence], [damaged < 5 ? 5 : undefined, 6]);
+    assert.equal(state.get(1)?.batches ?? 0, 5 - damaged);
+  }
 });
