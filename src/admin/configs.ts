@@ -69,7 +69,16 @@ export async function alterConfigs(
   // Other brokers than the one that was asked can have other listeners.
   const listeners = isDefault ? null : before.find(({ name }) => name === 'listeners')?.value;
   if (listeners) warnings.push(...listenerWarnings(set, listeners));
+  if ('nodeId' in owner) warnings.push(...prefixWarnings([...set, ...unset], before));
   return { set, unset, dryRun, warnings: [...warnings, ...overridden] };
+}
+
+/** Warns of listeners that have their own value of a changed TLS config. One with its own trust store would keep its clients. */
+function prefixWarnings(names: readonly string[], present: readonly ConfigEntry[]): string[] {
+  const changed = new Set(names.filter((name) => name.includes('ssl.')));
+  return present
+    .filter(({ name }) => !changed.has(name) && changed.has(readListenerKey(name)?.base.name ?? name))
+    .map(({ name }) => `${name} stays as it is, and overrides the config without that prefix`);
 }
 
 /** Warns of running brokers that ignore a new default. One with a shorter retention would go on deleting records. */

@@ -33,3 +33,16 @@ test('a change warns of a mistyped or overridden name, but not of one that broke
     'the broker lists no config listener.name.A.ssl.client.auth, so this may have no effect',
   ]);
 });
+
+test('a change of TLS warns of a listener that keeps its own value', async () => {
+  const [common, own] = ['ssl.truststore.location', 'listener.name.a.ssl.truststore.location'];
+  const configs = [common, own].map((name) => ({ name, value: '/a', configSource: 2, synonyms: [] }));
+  const cluster = {
+    learn() {},
+    askAny: () => Promise.resolve({ errorCode: 0, brokers: [{ brokerId: 1, isFenced: false }] }),
+    ask: () => Promise.resolve({ results: [{ errorCode: 0, configs }], responses: [{ errorCode: 0 }] }),
+  } as unknown as ClusterClient;
+  const warningsOf = async (...unset: string[]) => (await alterConfigs(cluster, { nodeId: 1 }, { unset })).warnings;
+  deepEqual(await warningsOf(common), [`${own} stays as it is, and overrides the config without that prefix`]);
+  deepEqual(await warningsOf(common, own), []);
+});
