@@ -9,7 +9,7 @@ import {
   type ResourceOutcome,
   type WholeConfigs,
 } from '../controller/config_manager.ts';
-import { ConfigValidation } from '../controller/config_validation.ts';
+import { ConfigValidation, isTlsKey } from '../controller/config_validation.ts';
 import { kafkaBrokers } from '../controller/kafka_brokers.ts';
 import { kafkaTiering } from '../controller/tiered_topics.ts';
 import { CLUSTER_DEFAULT, configResourceType, KNOWN_RESOURCE_TYPES } from '../metadata/configs_image.ts';
@@ -33,7 +33,8 @@ interface ConfigsResponse {
  * knows. So clients send them to the broker that they concern (KIP-226), and it rejects those of other brokers. The
  * active controller checks the rest.
  *
- * Also checks changes that reach brokers of Apache Kafka, because a controller of Kafka does not.
+ * Also checks changes that reach brokers of Apache Kafka, because a controller of Kafka does not, and changes of TLS that
+ * bypass their broker.
  *
  * The outcome says something of the start file, so the client needs its permission on this broker too.
  */
@@ -45,7 +46,9 @@ export function checkOwnConfigs<R extends WholeConfigs>(
 ): CheckedHere<ConfigsRequest<R>, ConfigsResponse> | null {
   const isAtController = host.node.isControllerListener(origin.listener);
   const ofKafka = kafkaBrokers(host.image).flatMap(({ id }) => [CLUSTER_DEFAULT, String(id)]);
-  if (isAtController && (envelopeId !== null || ofKafka.length === 0)) return null;
+  if (isAtController && envelopeId !== null) return null;
+  const needCheck = isAtController ? [...ofKafka, ...othersWithStoredTls(host)] : ofKafka;
+  if (isAtController && needCheck.length === 0) return null;
   const rights = new Rights(host.authorizer, session);
   const refused = new Map<R, ResourceOutcome>();
   const checked: R[] = [];
@@ -58,7 +61,7 @@ export function checkOwnConfigs<R extends WholeConfigs>(
     else if (!KNOWN_RESOURCE_TYPES.has(resourceType)) checked.push(resource);
     else if (resourceType !== configResourceType.broker) continue;
     else if (isAtController || !/^\d{1,10}$/.test(resourceName)) {
-      if (ofKafka.includes(resourceName)) checked.push(resource);
+      if (needCheck.includes(resourceName)) checked.push(resource);
     } else if (Number(resourceName) === host.node.nodeId) checked.push(resource);
     else refused.set(resource, ofOtherBroker(resource, host.node.nodeId, rights));
   }
@@ -75,6 +78,11 @@ export function checkOwnConfigs<R extends WholeConfigs>(
       return { ...response, responses: all };
     },
   };
+}
+
+function othersWithStoredTls({ image, node }: ApiHost): string[] {
+  const hasTls = (id: number): boolean => [...image.configs.ofBroker(id).node.keys()].some(isTlsKey);
+  return [...image.cluster.brokers.keys()].filter((id) => id !== node.nodeId && hasTls(id)).map(String);
 }
 
 function ofOtherBroker(resource: WholeConfigs, nodeId: number, rights: Rights): ResourceOutcome {
@@ -94,6 +102,7 @@ function configsOf({ image, node }: ApiHost, rights: Rights): ConfigManager {
     validation: new ConfigValidation({
       nodeId,
       isRegistered: (id) => image.cluster.brokers.has(id),
+      isFromClient: true,
       topicDefaults: () => {
         throw new AssertionFailure('no topic is checked here');
       },

@@ -22,6 +22,8 @@ export interface ConfigRejection {
 export interface ConfigValidationOptions {
   readonly nodeId: number;
   readonly isRegistered: (brokerId: number) => boolean;
+  /** Whether the request comes straight from its client, so that no other broker has checked it. */
+  readonly isFromClient?: boolean;
   /** The default configs of topics on this node. */
   readonly topicDefaults: () => TopicConfig;
   /** The current value of a broker config on this node. */
@@ -97,14 +99,11 @@ export class ConfigValidation {
         return problem === null ? null : invalidConfig(problem);
       }
       case configResourceType.broker: {
-        const { nodeId, nodeValue, written, dynamic, isRegistered } = this.#options;
+        const { nodeId, nodeValue, written, dynamic } = this.#options;
         const isOfOneBroker = name !== '';
-        // The start file of another broker is not known here. That broker has checked the change itself.
         const isOther = isOfOneBroker && Number(name) !== nodeId;
-        const unchecked = isOther && !isRegistered(Number(name)) ? uncheckedChangeProblem(entries, present) : null;
-        if (unchecked !== null) {
-          return invalidRequest(`Node ${name} is neither a broker nor the active controller, so ${unchecked}`);
-        }
+        const unchecked = isOther ? this.#uncheckedProblem(Number(name), entries, present) : null;
+        if (unchecked !== null) return invalidRequest(unchecked);
         const before = dynamic(isOfOneBroker ? Number(name) : nodeId);
         const after = isOfOneBroker ? { ...before, node: entries } : { ...before, cluster: entries };
         // Apache Kafka and an older Millrace store some read-only keys, such as `super.users`. They must not block other changes.
@@ -128,6 +127,22 @@ export class ConfigValidation {
       default:
         return this.#rejectionOfGroup(entries);
     }
+  }
+
+  /** The start file of another node is not known here. Returns why the change is unsafe unless that node has checked it, or null. */
+  #uncheckedProblem(
+    nodeId: number,
+    entries: ReadonlyMap<string, string>,
+    present: ReadonlyMap<string, string>,
+  ): string | null {
+    const removed = [...present.keys()].filter((name) => !entries.has(name));
+    if (this.#options.isRegistered(nodeId)) {
+      const problem = this.#options.isFromClient ? partialRemovalProblem(removed.filter(isTlsKey), entries) : null;
+      return problem && `The request was not sent to broker ${nodeId}, so ${problem}`;
+    }
+    const setsAny = [...entries].some(([name, text]) => present.get(name) !== text);
+    const problem = setsAny ? 'its configs can only be removed' : partialRemovalProblem(removed, entries);
+    return problem && `Node ${nodeId} is neither a broker nor the active controller, so ${problem}`;
   }
 
   #rejectionOfGroup(entries: ReadonlyMap<string, string>): ConfigRejection | null {
@@ -185,14 +200,14 @@ export class ConfigValidation {
   }
 }
 
-/** Returns why a change is unsafe if nobody can check it against the node's start file, or null. */
-function uncheckedChangeProblem(
-  entries: ReadonlyMap<string, string>,
-  present: ReadonlyMap<string, string>,
-): string | null {
-  if ([...entries].some(([name, text]) => present.get(name) !== text)) return 'its configs can only be removed';
-  const removed = new Set([...present.keys()].filter((name) => !entries.has(name)).map(familyOf));
-  const left = [...entries.keys()].filter((name) => removed.has(familyOf(name)));
+/** Whether the name is an `ssl.*` config with the prefix of a listener. */
+export function isTlsKey(name: string): boolean {
+  return readListenerKey(name)?.base.name.startsWith('ssl.') === true;
+}
+
+function partialRemovalProblem(removed: readonly string[], entries: ReadonlyMap<string, string>): string | null {
+  const families = new Set(removed.map(familyOf));
+  const left = [...entries.keys()].filter((name) => families.has(familyOf(name)));
   if (left.length === 0) return null;
   const names = left.slice(0, LISTED_NAMES_MAX).map((name) => quoted(name));
   return `the configs that would stay cannot be checked. Also remove ${names.join(', ')} in the same request`;

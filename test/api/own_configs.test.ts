@@ -7,7 +7,7 @@ import { configOperation } from '../../src/controller/config_changes.ts';
 import { ErrorCode } from '../../src/protocol/errors.ts';
 import { ALLOW_ALL, type Authorizer } from '../../src/security/authorizer/authorizer.ts';
 import { resolveNode } from '../config/sources.ts';
-import { imageWithColumns } from '../metadata/metadata_fixture.ts';
+import { imageWithColumns, topicId } from '../metadata/metadata_fixture.ts';
 import { authorizerOf } from '../security/authorizer/granted_rights.ts';
 
 const BROKER = 4;
@@ -112,4 +112,22 @@ test('repeated resources and missing values do not reach the controller', () => 
   deepEqual(checked!.rest.resources, []);
   const messages = checked!.complete({ responses: [] }).responses.map(({ errorMessage }) => errorMessage);
   match(messages.join(), /at most once.*Null value.*at most once/);
+});
+
+test('a controller does not let a client remove half of the trust store of a broker, unless that broker has agreed', () => {
+  const [location, password] = ['listener.name.a.ssl.truststore.location', 'listener.name.a.ssl.truststore.password'];
+  const { image } = imageWithColumns();
+  image.cluster.registerBroker({ brokerId: 3, incarnationId: topicId(3), endPoints: [], features: [] } as never);
+  for (const name of [location, password]) image.configs.set(BROKER, '3', name, '/a');
+  const node = { nodeId: 2, written: [], isControllerListener: () => true };
+  const errorOf = (envelopeId: number | null, ...names: string[]) => {
+    const configs = names.map((name) => ({ name, value: null, configOperation: configOperation.delete }));
+    const body = { validateOnly: false, resources: [{ resourceType: BROKER, resourceName: '3', configs }] };
+    const [request, host] = [{ origin: {}, envelopeId } as never, { authorizer: ALLOW_ALL, image, node } as never];
+    const checked = checkOwnConfigs(body, request, host, (manager, asked) => manager.planIncremental(asked));
+    return checked?.complete({ responses: [] }).responses[0]!.errorMessage;
+  };
+  match(errorOf(null, location)!, /not sent to broker 3.*Also remove .*truststore.password/);
+  equal(errorOf(null, location, password), undefined);
+  equal(errorOf(1, location), undefined);
 });
