@@ -221,7 +221,9 @@ function describeLackOfSpace(
  * recovery. If a marker cannot be written, that recovery only takes time.
  */
 export function restoreCleanMarks({ disk, kernels }: ControlPorts, { all }: LogDirs): void {
-  for (const { path, isClean, cleanBrokerEpoch } of all) {
+  for (const { path, isClean, cleanBrokerEpoch, mayBeOverwritten } of all) {
+    // A new marker would remove the only sign of the backup.
+    if (mayBeOverwritten === true) continue;
     if (!isClean || writeCleanShutdown(disk, kernels, path, cleanBrokerEpoch) !== null) continue;
     // If the renamed marker stays, the next start overwrites it.
     forgetCleanShutdown(disk, path, () => {});

@@ -35,6 +35,8 @@ export interface LogDir {
   readonly isClean: boolean;
   /** The broker epoch at the last clean stop (KIP-966); -1 if it is unknown, or the logs have been opened since. */
   readonly cleanBrokerEpoch: number;
+  /** Whether the logs may be older than the mark of the clean stop, because a backup was copied over them. */
+  readonly mayBeOverwritten?: boolean;
   /** Why the directory is offline; null if it works. Always null for the directory of the metadata log. */
   readonly failure: string | null;
   /** The code of the operating system behind `failure`, such as EROFS, if there is one. */
@@ -276,7 +278,7 @@ function prepareDirectory(
   if (renamed !== null) return offline(renamed);
   const mayBeOverwritten = mark.isClean && isMarkedRunning(ports.disk, path);
   if (mayBeOverwritten) ports.log.warn(MAY_BE_OVERWRITTEN, { directory: path });
-  return { path, id, isClean: mark.isClean, cleanBrokerEpoch: mayBeOverwritten ? -1 : mark.brokerEpoch, failure: null };
+  return { path, id, isClean: mark.isClean, cleanBrokerEpoch: mark.brokerEpoch, mayBeOverwritten, failure: null };
 }
 
 const MAY_BE_OVERWRITTEN =

@@ -23,7 +23,9 @@ export function findCleanEpoch(facts: FormerProcessFacts): number {
   const { nodeId, image, directories, hasVanished } = facts;
   const { all } = directories;
   const { epoch = -1, logDirectories = [] } = image.cluster.brokers.get(nodeId) ?? {};
-  const isMarked = all.every(({ isClean, cleanBrokerEpoch }) => isClean && cleanBrokerEpoch === epoch);
+  const isMarked = all.every(
+    (each) => each.isClean && each.cleanBrokerEpoch === epoch && each.mayBeOverwritten !== true,
+  );
   const hasAllDirectories = logDirectories.every((id) => all.some((directory) => directory.id === id));
   return isMarked && hasAllDirectories && !hasVanished && !isElectableUnchecked(facts) ? epoch : -1;
 }

@@ -39,7 +39,7 @@ test('I1, I17: all nodes crash, and one stays away: the others go on without a p
   scenario.finish();
 });
 
-for (const loss of ['comes from an older copy', 'was removed'] as const) {
+for (const loss of ['comes from an older copy', 'was overwritten after a crash', 'was removed'] as const) {
   test(`I1: a log that ${loss} does not lead however often its broker starts, and counts again once it is in sync`, () => {
     const lines = ['millrace.election.wait.ms=1000', `unclean.leader.election.enable=${loss === 'was removed'}`];
     using scenario = new ClusterScenario({ hasOwnController: true, lines });
@@ -60,9 +60,14 @@ for (const loss of ['comes from an older copy', 'was removed'] as const) {
     for (const node of [first, second, last]) stop(node);
     if (loss === 'was removed') remove(last.disk, ClusterScenario.directory('/data'));
     else restore(last.disk, copy);
-    // The first process on that disk is killed before it has heard from a controller.
-    last.start();
-    scenario.until('the mark of the clean stop is gone', () => !copyOf(last.disk).has('/data/.kafka_cleanshutdown'));
+    if (loss === 'was overwritten after a crash') {
+      writeFile(last.disk, '/data/millrace-running', new Uint8Array(0));
+      start(last);
+    } else {
+      // The first process on that disk is killed before it has heard from a controller.
+      last.start();
+      scenario.until('the mark of the clean stop is gone', () => !copyOf(last.disk).has('/data/.kafka_cleanshutdown'));
+    }
     for (let starts = 0; starts < 2; starts++) {
       last.kill();
       start(last);
