@@ -73,8 +73,16 @@ export function cutSegment(
 
   let end = indexes.lastPosition;
   scanner.begin(file, end, old.bytes, base, checkNone);
-  while (scanner.next() && scanner.lastOffset < offset) end = scanner.position + scanner.bytes;
+  let endOffset = base;
+  while (endOffset < offset && scanner.next() && scanner.lastOffset < offset) {
+    end = scanner.position + scanner.bytes;
+    endOffset = scanner.lastOffset + 1;
+  }
+  // A gap or a larger batch makes the cut earlier than wanted. Damage must not, because those records may be committed.
+  const isEarly = endOffset < offset && end < old.bytes && scanner.error === null;
+  const isDamaged = isEarly && !isSoundAt(scanner, file, end, endOffset, old);
   if (scanner.error !== null) return LogFailure.ofDisk(scanner.error);
+  if (isDamaged) return new LogFailure('corrupt', file.path, `no valid batch at position ${scanner.position}`);
   const error = file.truncate(end);
   if (error !== null) return LogFailure.ofDisk(error);
 
@@ -87,4 +95,11 @@ export function cutSegment(
   if (stopped !== 'end') return new LogFailure('corrupt', file.path, `no valid batch at position ${segment.bytes}`);
   const indexError = indexes.write(disk, directory, base);
   return indexError === null ? { segment, indexes } : LogFailure.ofDisk(indexError);
+}
+
+/** Returns whether a sound batch is at `position`. No checksum covers its offset, so what follows must confirm that. */
+function isSoundAt(scanner: BatchScanner, file: File, position: number, offsetMin: number, segment: Segment): boolean {
+  scanner.begin(file, position, segment.bytes, offsetMin, checkNone);
+  if (!scanner.next() || scanner.lastOffset >= segment.nextOffset || !scanner.hasRightCrc()) return false;
+  return scanner.next() || scanner.stopped === 'end';
 }

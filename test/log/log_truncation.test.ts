@@ -3,6 +3,8 @@ import { test } from 'node:test';
 import { LogFailure } from '../../src/log/log_failure.ts';
 import type { LogProducers } from '../../src/log/log_producers.ts';
 import type { PartitionLog } from '../../src/log/partition_log.ts';
+import { segmentPath } from '../../src/log/segment_names.ts';
+import { LAST_OFFSET_DELTA_AT, LENGTH_AT, MAGIC_AT } from '../../src/protocol/record_batch.ts';
 import { inArena, makeBatch, type BatchProducer } from './batches.ts';
 import { concatenated, directory, LogMachine, readAll, slot } from './log_machine.ts';
 
@@ -246,6 +248,20 @@ test('after a crash at any disk call of a truncation, the log is a part of the o
         deaths++;
       }
       assert.ok(deaths > 10, `${deaths} calls to die in`);
+    }
+  }
+});
+
+test('a damaged header does not make a truncation remove earlier records (I3)', () => {
+  const batches = numbers(0, 6).map((offset) => batchAt(offset));
+  for (const at of [LENGTH_AT - 1, LENGTH_AT + 3, MAGIC_AT, LAST_OFFSET_DELTA_AT + 3]) {
+    for (const damaged of [1, 4]) {
+      const machine = new LogMachine(1);
+      const log = machine.open({ indexIntervalBytes: 4096 });
+      append(machine, log, batches);
+      machine.storage.file(segmentPath(directory, 0, '.log'))!.flipBit(damaged * batches[0]!.length + at, 2);
+      const outcome = [machine.truncate(log, 4)?.kind, log.logEndOffset];
+      assert.deepEqual(outcome, damaged < 4 ? ['corrupt', 6] : [undefined, 4]);
     }
   }
 });
