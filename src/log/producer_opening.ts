@@ -351,7 +351,8 @@ export class ProducerOpening implements OpenedProducers {
     const file = disk.open(segmentPath(directory, segment.baseOffset, '.log'), 'read');
     if (file instanceof DiskError) return file;
     scanner.begin(file, this.#position, segment.bytes, segment.baseOffset, this.#replayedFrom);
-    while (scanner.next()) if (scanner.lastOffset >= to) break;
+    // In an earlier segment, only a damaged offset can reach `to`.
+    while (scanner.next()) if (scanner.lastOffset >= to && segment.nextOffset > to) break;
     file.close();
     if (scanner.stopped !== 'invalid') return scanner.error;
     const detail = `no valid batch at position ${scanner.position}, so the outcome of transactions is not known`;

@@ -159,3 +159,17 @@ test('a recovery forgets a producer whose damaged sequence could make its next b
     assert.equal(state.get(1)?.batches ?? 0, 5 - damaged);
   }
 });
+
+test('an offset that is raised above the recovery point does not hide later aborts from a replay (I7)', () => {
+  const machine = new LogMachine(1);
+  const config = { indexIntervalBytes: 1 };
+  const log = machine.open(config);
+  const [size] = [1, 2, 3, 4].map((id) => writeRecord(machine, log, id).length) as [number];
+  assert.equal(log.roll(), null);
+  writeMarker(machine, log, 4, true);
+  assert.equal(machine.flush(log), null);
+  machine.restart();
+  machine.disk.unlink(segmentPath(directory, 4, '.snapshot'));
+  machine.storage.file(logPath)!.flipBit(size + 6, 0);
+  assertRefused(machine.tryOpen(config, { recoveryPoint: 5 }), 2 * size);
+});
