@@ -8,7 +8,7 @@ import {
   parseAddress,
   type Address,
 } from './address.ts';
-import type { Findings } from './problems.ts';
+import { Findings } from './problems.ts';
 import { readListenerTls, type ListenerTls } from './tls_config.ts';
 import type { ConfigValues } from './values.ts';
 
@@ -136,7 +136,10 @@ function isNetwork(text: string): boolean {
  * on other nodes. With the common ones, HTTP could accept a certificate that brokers refuse, or name it so that a denial misses.
  */
 function readTls(values: ConfigValues, findings: Findings): ListenerTls | null {
-  const tls = readListenerTls(values, HTTP_LISTENER, 'SSL', 'server', findings);
+  // A listener's warning about a missing trust store does not hold here.
+  const asListener = new Findings();
+  const tls = readListenerTls(values, HTTP_LISTENER, 'SSL', 'server', asListener);
+  findings.errors.push(...asListener.errors);
   if (tls === null || !asksForCertificate(tls)) return tls;
   if (tls.inheritsClientAuth) return { ...tls, clientAuth: 'none' };
   const hasOwn = (name: string): boolean =>

@@ -83,3 +83,13 @@ test('logins by certificate inherit neither the switch, nor the trust store, nor
   match(resolveFile(fileWith(auth, trust)).errors.join(), /needs listener.name.http.ssl.principal.mapping.rules/);
   equal(resolveNode(fileWith(auth, trust, rules)).http.tls!.clientAuth, 'requested');
 });
+
+test('HTTP gets no warning about an ssl.client.auth that it does not inherit', () => {
+  const file = `${SSL}\nssl.truststore.location=\nssl.client.auth=required\nmillrace.http.tls.enable=true`;
+  deepEqual(
+    resolveFile(file)
+      .warnings.join()
+      .match(/\w+(?= accepts client certificates)/g),
+    ['SSL'],
+  );
+});
