@@ -1,9 +1,10 @@
 import { isSameDigest } from '../../base/same_digest.ts';
 import { isLoopback } from '../../config/address.ts';
 import type { NodeConfig } from '../../config/node_config.ts';
-import { readOAuthServer } from '../../config/oauth_server_config.ts';
+import { readOAuthServer, type ClaimRules } from '../../config/oauth_server_config.ts';
 import type { LoginFailure, ServerExchange, ServerStep } from '../../security/sasl/mechanism.ts';
 import { formatBearerMessage } from '../../security/sasl/oauth/bearer_message.ts';
+import { parseJwt, subjectOf, whyNotMeantFor } from '../../security/sasl/oauth/jwt.ts';
 import { oauthServer } from '../../security/sasl/oauth/oauthbearer.ts';
 import { plainServer } from '../../security/sasl/plain.ts';
 import { ScramAccounts } from '../../security/sasl/scram_accounts.ts';
@@ -27,7 +28,7 @@ export class Credentials {
   readonly #tools: ServerTools;
   readonly #plain: readonly (() => ServerExchange)[];
   readonly #scram: readonly { readonly mechanism: ScramMechanism; readonly accounts: ScramAccounts }[];
-  readonly #bearer: readonly { readonly begin: () => ServerExchange; readonly subjectClaim: string }[];
+  readonly #bearer: readonly { readonly begin: () => ServerExchange; readonly rules: ClaimRules }[];
   /** A keyed digest of the password that has fitted a SCRAM credential. It goes when the credential is changed or removed. */
   readonly #fitted = new WeakMap<object, Uint8Array>();
   readonly #key: Uint8Array;
@@ -48,7 +49,7 @@ export class Credentials {
       .filter((config) => readOAuthServer(config).keys !== null || isOnlyLocal)
       .map((config) => ({
         begin: oauthServer(config, tools),
-        subjectClaim: readOAuthServer(config).claims.subjectClaim,
+        rules: readOAuthServer(config).claims,
       }));
   }
 
@@ -90,16 +91,18 @@ export class Credentials {
 
   /** Checks the token of the scheme Bearer (RFC 6750). Refuses one with two names, because a denial may cover only one. */
   async ofToken(token: string): Promise<Outcome> {
-    const message = this.#tools.kernels.encodeText(formatBearerMessage(token, []));
+    const { kernels } = this.#tools;
+    const claims = parseJwt(token, kernels)?.claims ?? {};
+    const meant = this.#bearer.filter(({ rules }) => whyNotMeantFor(claims, rules) === null);
+    // A name counts even if its listener would refuse the token right now, as when it lacks the keys.
+    const names = new Set(meant.flatMap(({ rules }) => subjectOf(claims, rules) ?? []));
+    if (names.size > 1) return { user: null, why: TWO_NAMES };
+    const message = kernels.encodeText(formatBearerMessage(token, []));
     let outcome: Outcome = { user: null, why: 'no listener offers OAUTHBEARER with signed tokens' };
-    let namingClaim: string | null = null;
-    for (const { begin, subjectClaim } of this.#bearer) {
-      if (subjectClaim === namingClaim) continue;
-      const next = this.#outcomeOf(await new Promise<ServerStep>((resolve) => begin().step(message, resolve)));
-      if (!('principal' in outcome)) {
-        outcome = next;
-        if ('principal' in next) namingClaim = subjectClaim;
-      } else if ('principal' in next && next.principal !== outcome.principal) return { user: null, why: TWO_NAMES };
+    // The listener of another issuer would fetch its keys for each request. If none is meant, the first one says why.
+    for (const { begin } of meant.length > 0 ? meant : this.#bearer.slice(0, 1)) {
+      outcome = this.#outcomeOf(await new Promise<ServerStep>((resolve) => begin().step(message, resolve)));
+      if ('principal' in outcome) break;
     }
     return outcome;
   }

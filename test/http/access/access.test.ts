@@ -14,6 +14,7 @@ import { privatePartitions } from '../../../src/metadata/partition_store.ts';
 import { createDigests } from '../../../src/platform/digests.ts';
 import { scramKeys } from '../../../src/security/scram_credential.ts';
 import { resolveNode } from '../../config/sources.ts';
+import { Issuer, SigningKey } from '../../security/sasl/oauth/issuer.ts';
 import { simKernels } from '../../simulation/ports/sim_kernels.ts';
 import { get } from '../http_client.ts';
 import { ManualClock } from '../manual_clock.ts';
@@ -201,6 +202,31 @@ test('a token is no login if two listeners give it different names', async (t) =
   };
   for (const claims of [{ sub: 'a' }, { name: 'b' }, { sub: 'a', name: 'a' }]) equal(await statusOf(claims), 200);
   equal(await statusOf({ sub: 'a', name: 'b' }), 401);
+});
+
+test('the issuer and audience of a token decide which listeners count, and their keys and clock skews do not', async (t) => {
+  await using first = await Issuer.start();
+  await using second = await Issuer.start();
+  second.keys = [new SigningKey('first')];
+  const ask = async (ofSecond: string, ageSeconds: number): Promise<string> => {
+    const file = [
+      'listeners=PLAINTEXT://127.0.0.1:0,A://127.0.0.1:0,B://127.0.0.1:0',
+      'listener.security.protocol.map=PLAINTEXT:PLAINTEXT,A:SASL_PLAINTEXT,B:SASL_PLAINTEXT',
+      'sasl.enabled.mechanisms=OAUTHBEARER',
+      'sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;',
+      ...Object.entries(first.listenerConfigs).map((entry) => entry.join('=')),
+      ...['sub.claim.name=name', ofSecond].map((line) => `listener.name.b.sasl.oauthbearer.${line}`),
+    ];
+    const { url, clock, lines } = await smallServer(t, file.join('\n'));
+    const token = first.keys[0]!.token({ name: 'eve', iat: 0, exp: clock.wallMs() / 1000 - ageSeconds });
+    const { status } = await get(`${url}/events`, { headers: { authorization: `Bearer ${token}` } });
+    return `${status} ${lines.join()}`;
+  };
+  match(await ask('clock.skew.seconds=0', 1), /^401 .*different names/);
+  match(await ask(`jwks.endpoint.url=${second.url}/keys`, -60), /^401 .*different names/);
+  match(await ask('expected.audience=else', -60), /^200/);
+  // The second listener is not asked, so its reason does not replace that of the first.
+  match(await ask('expected.issuer=else', 60), /^401 .*has expired/);
 });
 
 test('a separate controller takes the SSL listener of a broker for one with logins', () => {

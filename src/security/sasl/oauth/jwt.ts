@@ -54,13 +54,8 @@ export function faultOfClaims(claims: JsonObject, rules: ClaimRules, nowWallMs: 
   if (user.length > NAME_LENGTH_MAX) return `the name in the token is longer than ${NAME_LENGTH_MAX} characters`;
   // Different users would get one name.
   if (hasLostCharacters(user)) return 'the name in the token is not valid UTF-8, or contains U+FFFD';
-  if (rules.issuer !== null && claims['iss'] !== rules.issuer) {
-    return 'the issuer of the token is not sasl.oauthbearer.expected.issuer';
-  }
-  const audiences = [claims['aud']].flat();
-  if (rules.audiences.length > 0 && !rules.audiences.some((audience) => audiences.includes(audience))) {
-    return 'the audience of the token is not in sasl.oauthbearer.expected.audience';
-  }
+  const misdirection = whyNotMeantFor(claims, rules);
+  if (misdirection !== null) return misdirection;
   for (const name of ['exp', 'iat', 'nbf'] as const) {
     const isNeeded = name === 'exp' || (name === 'iat' && rules.needsIssuedAt) || claims[name] !== undefined;
     if (isNeeded && timeMsOf(claims, name) === null) return `the token has no time in its claim ${name}`;
@@ -69,6 +64,18 @@ export function faultOfClaims(claims: JsonObject, rules: ClaimRules, nowWallMs: 
   if (nowWallMs - rules.skewMs >= expiresMs) return 'the token has expired';
   if (nowWallMs + rules.skewMs < (timeMsOf(claims, 'nbf') ?? 0)) return 'the token is not valid yet';
   if (expiresMs < (timeMsOf(claims, 'iat') ?? 0)) return 'the token expires before it was issued';
+  return null;
+}
+
+/** Returns why the issuer or audience of a token is not that of a listener, or null. */
+export function whyNotMeantFor(claims: JsonObject, rules: ClaimRules): string | null {
+  if (rules.issuer !== null && claims['iss'] !== rules.issuer) {
+    return 'the issuer of the token is not sasl.oauthbearer.expected.issuer';
+  }
+  const audiences = [claims['aud']].flat();
+  if (rules.audiences.length > 0 && !rules.audiences.some((audience) => audiences.includes(audience))) {
+    return 'the audience of the token is not in sasl.oauthbearer.expected.audience';
+  }
   return null;
 }
 
