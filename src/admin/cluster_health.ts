@@ -47,14 +47,16 @@ export async function checkHealth(cluster: ClusterClient): Promise<ClusterHealth
   const directories = await unlessDenied(listLogDirs(cluster));
   const awake = brokers.filter(({ nodeId }) => directories?.items.some((one) => one.nodeId === nodeId));
   const conditions = await orFailure(askEach(cluster, awake, DESCRIBE_THREADS, {}));
-  const replicated = partitions.filter(({ isr }) => isr.length > 1);
-  const offlineLogs = await offlineInSync(cluster, replicated, directories?.missing ?? []);
-  const unreadable = replicated.filter((one) => offlineLogs.has(partitionName(one)));
+  const led = partitions.filter(({ leader }) => leader !== null);
+  const logs = await offlineInSync(cluster, led, directories?.missing ?? []);
+  const unreadable = led.filter((one) => logs.offline.has(partitionName(one)));
+  // A broker that lacks this client's listener cannot be asked, which is no fault.
+  const silent = logs.missing.filter((node) => brokers.some(({ nodeId }) => nodeId === node.nodeId));
   // Last, because it blocks the connection while the quorum has no leader.
   const quorum = await orFailure(unlessDenied(describeQuorum(cluster)));
   const underReplicated = quorum instanceof AdminError ? incomplete : await withoutMoves(cluster, incomplete);
 
-  const problems = distinctNodes(fencedNodes(brokers), directories?.missing ?? []).map(({ why }) => why);
+  const problems = distinctNodes(fencedNodes(brokers), directories?.missing ?? [], silent).map(({ why }) => why);
   if (quorum instanceof AdminError) problems.push(quorumProblem(quorum));
   for (const { nodeId, isFollowing } of quorum instanceof AdminError ? [] : (quorum?.voters ?? [])) {
     if (!isFollowing) problems.push(`controller ${nodeId} does not follow the leader of the quorum`);

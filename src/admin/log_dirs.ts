@@ -51,9 +51,11 @@ export async function cordonedBrokers(cluster: ClusterClient, nodeIds: readonly 
   return answers.flat();
 }
 
-interface ReplicaSizes {
+export interface ReplicaSizes {
   /** Returns null if the broker has not told it, or the user may not describe the cluster. */
   readonly bytesOf: (partition: TopicPartition, nodeId: number | null) => number | null;
+  /** The brokers that report an error for one of their directories. */
+  readonly withFailedDirectory: ReadonlySet<number>;
   readonly missing: MissingNode[];
 }
 
@@ -63,10 +65,12 @@ export async function replicaSizes(
   partitions: readonly Omit<PartitionState, 'leader' | 'isr'>[],
 ): Promise<ReplicaSizes> {
   const sizes = new Map<string, number>();
+  const withFailedDirectory = new Set<number>();
   const hosts = new Set(partitions.flatMap(({ replicas }) => replicas));
   const askOne = async (nodeId: number): Promise<void> => {
     const hosted = partitions.filter(({ replicas }) => replicas.includes(nodeId));
     const directories = (await unlessDenied(directoriesOf(cluster, nodeId, hosted))) ?? [];
+    if (directories.some(({ errorCode }) => errorCode !== ErrorCode.NONE)) withFailedDirectory.add(nodeId);
     for (const topic of directories.flatMap(({ topics }) => topics)) {
       for (const { partitionIndex, partitionSize, isFutureKey } of topic.partitions) {
         if (!isFutureKey) sizes.set(`${topic.name}-${partitionIndex}@${nodeId}`, partitionSize);
@@ -75,7 +79,11 @@ export async function replicaSizes(
   };
   const brokers = (await registeredBrokers(cluster)).filter(({ nodeId }) => hosts.has(nodeId));
   const { missing } = await gatherFromBrokers(cluster, askOne, brokers);
-  return { bytesOf: (partition, nodeId) => sizes.get(`${partitionName(partition)}@${nodeId}`) ?? null, missing };
+  return {
+    bytesOf: (partition, nodeId) => sizes.get(`${partitionName(partition)}@${nodeId}`) ?? null,
+    withFailedDirectory,
+    missing,
+  };
 }
 
 async function directoriesOf(

@@ -55,16 +55,16 @@ export async function withoutOfflineLeaders(
  * Asks the replicas in sync whether their logs are offline, and returns those brokers by `partitionName`. Such a replica can stay
  * in the ISR under a controller of Apache Kafka, and below `metadata.version` 3.7-IV2.
  *
- * @param silent the brokers that are not asked
+ * @param silent the brokers that are not asked. `missing` has these, and those that do not answer now.
  */
 export async function offlineInSync(
   cluster: ClusterClient,
   partitions: readonly PartitionState[],
   silent: readonly MissingNode[],
-): Promise<Map<string, number[]>> {
+): Promise<{ offline: Map<string, number[]>; missing: MissingNode[] }> {
   const offline = new Map<string, number[]>();
   const hosts = new Set(partitions.flatMap(({ isr }) => isr)).difference(new Set(silent.map(({ nodeId }) => nodeId)));
-  await cluster.gather(hosts, async (nodeId) => {
+  const { missing } = await cluster.gather(hosts, async (nodeId) => {
     const hosted = partitions.filter(({ isr }) => isr.includes(nodeId));
     const { topics } = await cluster.metadataAt(nodeId, [...new Set(hosted.map(({ topic }) => topic))]);
     const states = partitionStates(topics);
@@ -72,5 +72,5 @@ export async function offlineInSync(
       if (states.get(name)?.offlineReplicas.includes(nodeId)) offline.set(name, [...(offline.get(name) ?? []), nodeId]);
     }
   });
-  return offline;
+  return { offline, missing: [...silent, ...missing] };
 }

@@ -1,5 +1,6 @@
 import { deepEqual } from 'node:assert/strict';
 import { test } from 'node:test';
+import { AdminError } from '../../src/admin/admin_error.ts';
 import { ClusterClient } from '../../src/admin/cluster_client.ts';
 import { checkHealth } from '../../src/admin/cluster_health.ts';
 import { listTopics } from '../../src/admin/topics.ts';
@@ -59,4 +60,12 @@ test('an offline log that counts as in sync is a problem', async () => {
 
 test('a list of topics counts a lone offline log', async () => {
   deepEqual((await listTopics(clusterWithOfflineLog([1])))[0]!.offline, 1);
+});
+
+test('a broker that does not say whether its logs are offline is a problem', async () => {
+  const topics = [{ partitions: [{ errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER }] }];
+  const ask = () => Promise.resolve({ errorCode: 0, brokers: [{ brokerId: 1 }], results: [], resources: [], topics });
+  const metadataAt = () => Promise.reject(new AdminError('unavailable', 'broker 1 is silent'));
+  const cluster = Object.assign(clusterWithOfflineLog([1]), { ask, askAny: ask, learn() {}, metadataAt });
+  deepEqual((await checkHealth(cluster)).problems[0], 'broker 1 is silent');
 });

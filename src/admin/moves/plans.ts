@@ -2,15 +2,16 @@ import { AdminError, orFailure } from '../admin_error.ts';
 import { brokerAmong, fencedNodes, registeredBrokers, type RegisteredBroker } from '../brokers.ts';
 import type { ClusterClient } from '../cluster_client.ts';
 import { isForeign } from '../live/own_apis.ts';
-import { cordonedBrokers, replicaSizes } from '../log_dirs.ts';
+import { cordonedBrokers, replicaSizes, type ReplicaSizes } from '../log_dirs.ts';
 import { listMembers } from '../members.ts';
-import { offlineInSync, withoutOfflineLeaders } from '../newest_leaders.ts';
+import { withoutOfflineLeaders } from '../newest_leaders.ts';
 import { existingTopics, partitionName, partitionsOf, partitionsText, type PartitionState } from '../partitions.ts';
 import type { MissingNode } from '../shapes/common.ts';
 import type { Assignment, MoveGoal, MovePlan, PartitionOutcomes } from '../shapes/reassignments.ts';
 import { checkNothingHidden, checkViewsAgree } from './leftovers.ts';
 import { Placement } from './placement.ts';
 import { alterReassignments, ongoingMoves } from './reassignments.ts';
+import { unfitReplicas } from './survivors.ts';
 
 type Move = PartitionState & { readonly to: number[] };
 
@@ -58,10 +59,10 @@ export async function planMoves(cluster: ClusterClient, goal: MoveGoal): Promise
   const thinned = moves.filter(({ replicas, to }) => to.length < replicas.length);
   if (thinned.length > 0) warnings.push(`${partitionsText(thinned)} will have fewer replicas than now`);
 
-  const { bytesOf, missing } = await replicaSizes(cluster, moves);
-  await checkSurvivors(cluster, moves.filter(onlyRemoves), missing);
+  const sizes = await replicaSizes(cluster, moves);
+  await checkSurvivors(cluster, moves.filter(onlyRemoves), sizes);
   const planned = moves.map(({ topic, partition, leader, replicas: from, to }) => {
-    const bytes = bytesOf({ topic, partition }, leader);
+    const bytes = sizes.bytesOf({ topic, partition }, leader);
     return { topic, partition, replicas: to, from, copyBytes: bytes && bytes * addedReplicas(from, to).length };
   });
   const skipped = offline.map(({ topic, partition }) => ({ topic, partition }));
@@ -87,9 +88,9 @@ export async function startMoves(
   const moves = checkedMoves(led, partitions, await registeredBrokers(cluster));
   const removals = moves.filter(onlyRemoves);
   const copies = moves.filter(({ replicas, to }) => addedReplicas(replicas, to).length > 0);
-  const { missing } = await replicaSizes(cluster, [...removals, ...copies]);
-  await checkSurvivors(cluster, removals, missing);
-  const refused = refusedCopies(copies, missing);
+  const sizes = await replicaSizes(cluster, [...removals, ...copies]);
+  await checkSurvivors(cluster, removals, sizes);
+  const refused = refusedCopies(copies, sizes.missing);
   for (const { replicas: to, ...partition } of assignments) {
     const state = leaderless.get(partitionName(partition));
     if (state === undefined || state.replicas.join() === to.join()) continue;
@@ -194,12 +195,8 @@ function onlyRemoves({ replicas, to }: Move): boolean {
 }
 
 /** A dead broker counts as in sync until it is fenced. Not every controller waits for that before it removes the other copies. */
-async function checkSurvivors(
-  cluster: ClusterClient,
-  removals: readonly Move[],
-  missing: readonly MissingNode[],
-): Promise<void> {
-  const offline = await offlineInSync(cluster, removals, missing);
+async function checkSurvivors(cluster: ClusterClient, removals: readonly Move[], sizes: ReplicaSizes): Promise<void> {
+  const { offline, missing } = await unfitReplicas(cluster, removals, sizes);
   const reasons = new Map(missing.map(({ nodeId, why }) => [nodeId, why]));
   for (const move of removals) {
     const name = partitionName(move);

@@ -11,7 +11,6 @@ import { accepted, AdminError, orFailure } from '../admin_error.ts';
 import type { ClusterClient } from '../cluster_client.ts';
 import { topicConfigs } from '../configs.ts';
 import { replicaSizes } from '../log_dirs.ts';
-import { offlineInSync } from '../newest_leaders.ts';
 import { changeInBatches, outcomeOf } from '../partition_changes.ts';
 import {
   byTopic,
@@ -24,6 +23,7 @@ import {
 import type { Page } from '../shapes/common.ts';
 import type { Assignment, PartitionChoice, PartitionOutcomes, Reassignment } from '../shapes/reassignments.ts';
 import type { TopicPartition } from '../shapes/topics.ts';
+import { unfitReplicas } from './survivors.ts';
 
 export type OngoingMove = Omit<Reassignment, 'copiedBytes' | 'totalBytes'>;
 
@@ -90,8 +90,8 @@ export function alterReassignments<Item extends TopicPartition>(
  */
 export async function cancelMoves(cluster: ClusterClient, moves: readonly OngoingMove[]): Promise<PartitionOutcomes> {
   // A dead broker counts as in sync until it is fenced.
-  const { missing } = await replicaSizes(cluster, moves);
-  const silent = new Set(missing.map(({ nodeId }) => nodeId));
+  const sizes = await replicaSizes(cluster, moves);
+  const silent = new Set(sizes.missing.map(({ nodeId }) => nodeId));
   // A broker that was cut off can reach the controller before it has the newest metadata.
   const ofLeaders = await inSyncAtReceivers(cluster, moves, silent);
   // This comes last, because silent brokers delay the questions above by seconds.
@@ -99,7 +99,8 @@ export async function cancelMoves(cluster: ClusterClient, moves: readonly Ongoin
   const names = new Set(moves.map(partitionName));
   const states = topics.flatMap(partitionsOf).filter((one) => names.has(partitionName(one)));
   const inSync = new Map(states.map((one) => [partitionName(one), one.isr]));
-  const offline = await offlineInSync(cluster, states, missing);
+  const { offline, missing } = await unfitReplicas(cluster, states, sizes);
+  for (const { nodeId } of missing) silent.add(nodeId);
   const doubts = await doubtsOf(cluster, moves, silent.intersection(new Set(brokers.map(({ nodeId }) => nodeId))));
   const safe: OngoingMove[] = [];
   const refused: PartitionOutcomes['partitions'] = [];

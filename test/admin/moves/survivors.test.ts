@@ -4,6 +4,7 @@ import { AdminError } from '../../../src/admin/admin_error.ts';
 import { ClusterClient } from '../../../src/admin/cluster_client.ts';
 import { planMoves, startMoves } from '../../../src/admin/moves/plans.ts';
 import { cancelMoves } from '../../../src/admin/moves/reassignments.ts';
+import { ErrorCode } from '../../../src/protocol/errors.ts';
 
 /** Brokers 1 and 2 have `t-0`. Broker 2 is silent, but not fenced yet. */
 function clusterWithSilentBroker(isrNodes = [1, 2], isMoving = false, unclean = 'false'): ClusterClient {
@@ -15,6 +16,7 @@ function clusterWithSilentBroker(isrNodes = [1, 2], isMoving = false, unclean = 
   const parts = {
     options: {},
     learn() {},
+    versionsOf: () => ({ highest: () => null }),
     metadata: () =>
       Promise.resolve({ brokers: [{ nodeId: 1 }, { nodeId: 2 }], topics: [{ name: 't', errorCode: 0, partitions }] }),
     metadataAt: () => Promise.resolve({ topics: [] }),
@@ -148,3 +150,38 @@ test('the last copy is not left to an offline log that still counts as in sync',
     match(String((await cancelMoves(withOfflineLog(isr, true), [move])).partitions[0]?.error), refusal);
   }
 });
+
+/** Broker 2 counts as in sync, and responds to DescribeLogDirs. These methods give it a fault. */
+const FAULTS = {
+  'does not say whether its log is offline': {
+    metadataAt: (nodeId: number) =>
+      nodeId === 1 ? { topics: [] } : Promise.reject(new AdminError('unavailable', 'broker 2 is silent')),
+  },
+  'has just restarted': {
+    versionsOf: () => ({ highest: () => 0 }),
+    ask: (nodeId: number) => ({
+      errorCode: 0,
+      results: [],
+      ailments: [nodeId === 2 ? 'is registering' : 'has a full log directory'],
+    }),
+  },
+  'has it in a failed directory': {
+    ask(nodeId: number) {
+      const topics = nodeId === 1 ? [{ name: 't', partitions: [{ partitionIndex: 0, partitionSize: 0 }] }] : [];
+      const failed = { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, topics: [] };
+      return { errorCode: 0, results: [{ errorCode: 0, topics }, failed] };
+    },
+  },
+};
+
+for (const [fault, methods] of Object.entries(FAULTS)) {
+  test(`the last copy is not left to a broker that ${fault}`, async () => {
+    const clusterOf = (isMoving: boolean) =>
+      Object.assign(clusterWithSilentBroker([1, 2], isMoving), { ask: () => ({ errorCode: 0, results: [] }) }, methods);
+    const onto = (nodeId: number) => [{ topic: 't', partition: 0, replicas: [nodeId] }];
+    await rejects(startMoves(clusterOf(false), onto(2)), /t-0 would keep no .*broker 2/);
+    await startMoves(clusterOf(false), onto(1));
+    const move = { topic: 't', partition: 0, replicas: [1, 2], adding: [1], removing: [2] };
+    match(String((await cancelMoves(clusterOf(true), [move])).partitions[0]?.error), /so cancelling/);
+  });
+}
