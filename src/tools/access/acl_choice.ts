@@ -82,7 +82,9 @@ export function bearingOn(acls: readonly Acl[], choice: AclChoice): Acl[] {
 export function namedBy(acls: readonly Acl[], choice: AclChoice): Acl[] {
   if (choice.producer || choice.consumer) {
     const keys = new Set(aclsOf(choice).map(aclKey));
-    return acls.filter((acl) => keys.has(aclKey(acl)));
+    // A permission for a single host would keep the role alive. A denial for one is safer to keep.
+    const isForAllHosts = choice.host === undefined && !choice.deny;
+    return acls.filter((acl) => keys.has(aclKey(isForAllHosts ? { ...acl, host: '*' } : acl)));
   }
   const resources = new Set(resourcesOf(choice).map(resourceKey));
   if (resources.size === 0 && !choice.principal) refuse('name a --principal or a resource, such as a --topic');

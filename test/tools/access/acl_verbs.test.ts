@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import type { ClusterClient } from '../../../src/admin/cluster_client.ts';
 import { ApiKey } from '../../../src/protocol/api_keys.ts';
 import { ErrorCode } from '../../../src/protocol/errors.ts';
+import { aclsOf, namedBy } from '../../../src/tools/access/acl_choice.ts';
 import { deleteMatches } from '../../../src/tools/access/acl_verbs.ts';
 
 const ENTRY = { principal: 'User:alice', host: '*', operation: 3, permissionType: 3 };
@@ -37,4 +38,14 @@ test('a deletion fails if its broker does not catch up', async () => {
 
 test('users who delete their own right to list ACLs get only a warning', async () => {
   match(await outcomeWith(null), /^0 cannot check /);
+});
+
+test('a role names the permissions of all hosts, but no denial of a single host', () => {
+  const role = { principal: ['User:alice'], consumer: true, topic: ['t'], group: ['g'] };
+  const host = ['*', '10.0.0.1'];
+  const all = [...aclsOf({ ...role, host }), ...aclsOf({ ...role, host, deny: true })];
+  deepEqual(namedBy(all, role), aclsOf({ ...role, host }));
+  for (const choice of [{ host: ['*'] }, { host: ['10.0.0.1'] }, { deny: true }]) {
+    deepEqual(namedBy(all, { ...role, ...choice }), aclsOf({ ...role, ...choice }));
+  }
 });
