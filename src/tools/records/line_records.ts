@@ -3,17 +3,13 @@ import { OutgoingRecord, type Header, type Span } from '../../admin/records/outg
 import type { KeyValue } from '../common/argument_parsers.ts';
 import { decoded, type Encoding, type EncodingOptions } from './encodings.ts';
 import { indexIn, type InputLines } from './input_lines.ts';
-import { parseJsonRecord } from './record_json.ts';
+import { parseJsonRecord, type Overrides } from './record_json.ts';
 
-export interface LineOptions extends EncodingOptions {
-  readonly key?: string;
+export interface LineOptions extends EncodingOptions, Overrides {
   readonly keySeparator?: Buffer;
   readonly header?: readonly KeyValue[];
-  readonly partition?: number;
-  readonly timestamp?: number;
   readonly tombstones?: boolean;
   readonly json?: boolean;
-  readonly repartition?: boolean;
 }
 
 /** Makes records of lines. What an option sets for every record replaces what a line of JSON says. */
@@ -54,14 +50,14 @@ export class LineRecords {
   }
 
   #readJson(line: Buffer): boolean {
-    const parsed = parseJsonRecord(line);
+    const parsed = parseJsonRecord(line, this.#options);
     if (parsed === null) return false;
-    const { key, partition, timestamp, repartition } = this.#options;
+    const { key, partition, timestamp } = this.#options;
     const record = this.#record;
     if (key === undefined) record.key.set(parsed.key);
     record.value.set(parsed.value);
     record.setHeaders([...parsed.headers, ...this.#headers]);
-    record.partition = partition ?? (repartition ? null : parsed.partition) ?? -1;
+    record.partition = partition ?? parsed.partition ?? -1;
     record.timestamp = timestamp ?? parsed.timestampMs ?? record.timestamp;
     return true;
   }

@@ -37,10 +37,18 @@ export interface JsonRecord {
   readonly timestampMs: number | null;
 }
 
+/** The options that replace a member of each line. Such a member is not checked, and is returned as null. */
+export interface Overrides {
+  readonly key?: string;
+  readonly partition?: number;
+  readonly repartition?: boolean;
+  readonly timestamp?: number;
+}
+
 type Members = Readonly<Record<string, unknown>>;
 
 /** Returns null for a blank line, and throws an `AdminError` for a wrong one. */
-export function parseJsonRecord(line: Buffer): JsonRecord | null {
+export function parseJsonRecord(line: Buffer, overrides: Overrides = {}): JsonRecord | null {
   const text = isUtf8(line) ? line.toString() : refuse('JSON must be in UTF-8');
   if (text.trim() === '') return null;
   let parsed: unknown;
@@ -53,12 +61,13 @@ export function parseJsonRecord(line: Buffer): JsonRecord | null {
   const record = membersOf(parsed, 'a record', RECORD_MEMBERS);
   const value = bytesOf(record, 'value');
   if (value === undefined) refuse('the record has no "value"; write "value":null for a tombstone');
+  const { key, partition, repartition, timestamp } = overrides;
   return {
-    key: bytesOf(record, 'key') ?? null,
+    key: key === undefined ? (bytesOf(record, 'key') ?? null) : null,
     value,
     headers: parseHeaders(record['headers'] ?? []),
-    partition: numberOf(record, 'partition', 0),
-    timestampMs: numberOf(record, 'timestampMs', -1),
+    partition: partition === undefined && !repartition ? numberOf(record, 'partition', 0) : null,
+    timestampMs: timestamp === undefined ? numberOf(record, 'timestampMs', -1) : null,
   };
 }
 

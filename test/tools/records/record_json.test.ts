@@ -29,3 +29,9 @@ test('an export of the console gives no time to a record that has none', () => {
   const line = jsonLine({ key: null, value: null, headers: [], timestampMs: null });
   equal(parseJsonRecord(Buffer.from(line))!.timestampMs, -1);
 });
+
+test('a member that an option replaces may be wrong', () => {
+  const line = Buffer.from('{"value":"a","key":5,"partition":-1,"timestampMs":1772375400000000000}');
+  equal(String(parseJsonRecord(line, { key: 'k', partition: 0, timestamp: 0 })!.value), 'a');
+  throws(() => parseJsonRecord(line, { key: 'k', repartition: true }), /timestampMs/);
+});
