@@ -42,6 +42,7 @@ export class GroupMember {
   /** How many partitions each topic had when the group began to read it. Commits pass this on to other members and later runs. */
   readonly #firstCounts: Map<string, number>;
   readonly #patienceMs: number;
+  readonly #warn: ((sentence: string) => void) | undefined;
   /** The offsets that are not committed yet. */
   readonly #marked = new Map<string, PartitionOffset>();
   #memberId = '';
@@ -50,18 +51,25 @@ export class GroupMember {
   #heart: ClusterClient | null = null;
   /** The partition counts with which this member has assigned. Null unless it leads the group. */
   #assignedCounts: Map<string, number> | null = null;
-  /** False once the coordinator has refused a trail as longer than `offset.metadata.max.bytes`. */
-  #commitsTrails = true;
+  /** What the metadata of a commit holds. It shrinks each time that it exceeds `offset.metadata.max.bytes`. */
+  #metadata: 'trail and count' | 'count' | 'nothing' = 'trail and count';
   #failure: Error | null = null;
   #leaving: Promise<void> | null = null;
 
   /** @param patienceMs how long the coordinator may be unavailable */
-  constructor(cluster: ClusterClient, groupId: string, topics: readonly TopicMetadata[], patienceMs: number) {
+  constructor(
+    cluster: ClusterClient,
+    groupId: string,
+    topics: readonly TopicMetadata[],
+    patienceMs: number,
+    warn?: (sentence: string) => void,
+  ) {
     this.#cluster = cluster;
     this.#groupId = groupId;
     this.#topicIds = new Map(topics.map(({ name, topicId }) => [name, topicId]));
     this.#firstCounts = new Map(topics.map(({ name, partitions }) => [name, partitions.length]));
     this.#patienceMs = patienceMs;
+    this.#warn = warn;
   }
 
   /** Joins the next generation. Returns null if the signal aborts first. */
@@ -257,24 +265,35 @@ export class GroupMember {
   }
 
   async #commit(heart: ClusterClient, nodeId: number): Promise<boolean> {
-    const hasTrails = this.#commitsTrails;
+    const metadata = this.#metadata;
     const sent = new Map(this.#marked);
     const topics = byTopic(sent.values(), ({ topic, partition, offset, lastEpoch = -1, trail }) => ({
       partitionIndex: partition,
       committedOffset: offset,
       committedLeaderEpoch: lastEpoch,
-      committedMetadata: hasTrails ? trailText(trail, this.#firstCounts.get(topic)) : '',
+      committedMetadata:
+        metadata === 'nothing' ? '' : trailText(metadata === 'count' ? [] : trail, this.#firstCounts.get(topic)),
     })).map((topic) => ({ ...topic, topicId: this.#topicIds.get(topic.name)! }));
     const request = { ...this.#identity, generationIdOrMemberEpoch: this.#generationId, topics };
     const response = await heart.ask(nodeId, OFFSET_COMMIT, request);
     const answers = response.topics.flatMap(({ partitions }) => partitions);
-    if (hasTrails && answers.some(({ errorCode }) => errorCode === ErrorCode.OFFSET_METADATA_TOO_LARGE)) {
-      this.#commitsTrails = false;
+    if (metadata !== 'nothing' && answers.some(({ errorCode }) => errorCode === ErrorCode.OFFSET_METADATA_TOO_LARGE)) {
+      // Another commit may have got the same refusal meanwhile.
+      if (this.#metadata === metadata) this.#shrinkMetadata();
       return this.#commit(heart, nodeId);
     }
     if (!answers.every((answer) => this.#isCurrent(answer))) return false;
     for (const [name, position] of sent) if (this.#marked.get(name) === position) this.#marked.delete(name);
     return true;
+  }
+
+  #shrinkMetadata(): void {
+    this.#metadata = this.#metadata === 'count' ? 'nothing' : 'count';
+    if (this.#metadata === 'count') return;
+    this.#warn?.(
+      `the commits of group ${this.#groupId} have no room for the partition count, so a later run with --from can skip records of added partitions; ` +
+        'raise offset.metadata.max.bytes of the brokers to 400',
+    );
   }
 
   #atCoordinator<Result>(cluster: ClusterClient, work: (nodeId: number) => Promise<Result>): Promise<Result> {

@@ -1,8 +1,11 @@
 import { deepEqual } from 'node:assert/strict';
 import { test } from 'node:test';
 import { ClusterClient } from '../../../src/admin/cluster_client.ts';
+import type { TopicMetadata } from '../../../src/admin/partitions.ts';
+import { trailText } from '../../../src/admin/read_position.ts';
 import { GroupMember } from '../../../src/admin/records/group_member.ts';
 import { ErrorCode } from '../../../src/protocol/errors.ts';
+import type { OffsetCommitRequest } from '../../../src/protocol/schema/08_offset_commit.ts';
 
 test('commits are not taken from a coordinator that still has the former topic', async () => {
   let idAtCoordinator = 'former';
@@ -21,9 +24,7 @@ test('commits are not taken from a coordinator that still has the former topic',
   deepEqual(await new GroupMember(cluster, 'g', [], 100).committed([{ topic: 't', partition: 0 }]), [null]);
 });
 
-/** Returns a member whose coordinator gives these error codes in turn. The signal aborts with the first. */
-function memberWith(errorCodes: ErrorCode[]): { member: GroupMember; signal: AbortSignal } {
-  const interruption = new AbortController();
+function clusterWith(respond: (request: never) => object): ClusterClient {
   const cluster = Object.assign(Object.create(ClusterClient.prototype) as ClusterClient, {
     options: { requestTimeoutMs: 100, clock: { monotonicMs: () => 0 } },
     pause() {},
@@ -33,10 +34,17 @@ function memberWith(errorCodes: ErrorCode[]): { member: GroupMember; signal: Abo
     metadata: () => ({ topics: [] }),
     metadataAt: () => ({ topics: [] }),
     askAny: () => ({ coordinators: [{ errorCode: 0, nodeId: 1 }] }),
-    ask() {
-      interruption.abort();
-      return { errorCode: errorCodes.shift(), memberId: 'm', topics: [] };
-    },
+    ask: (_nodeId: number, _api: unknown, request: never) => respond(request),
+  });
+  return cluster;
+}
+
+/** Returns a member whose coordinator gives these error codes in turn. The signal aborts with the first. */
+function memberWith(errorCodes: ErrorCode[]): { member: GroupMember; signal: AbortSignal } {
+  const interruption = new AbortController();
+  const cluster = clusterWith(() => {
+    interruption.abort();
+    return { errorCode: errorCodes.shift(), memberId: 'm', topics: [] };
   });
   return { member: new GroupMember(cluster, 'g', [], 100), signal: interruption.signal };
 }
@@ -67,4 +75,25 @@ test('one request fetches the offsets', async () => {
   const errorCodes = [ErrorCode.NONE, ErrorCode.NONE];
   await memberWith(errorCodes).member.committed([]);
   deepEqual(errorCodes, [ErrorCode.NONE]);
+});
+
+const TOPIC = { name: 't', partitions: [{}, {}] } as TopicMetadata;
+
+test('metadata that is too long loses the epochs first, and then the partition count with one warning', async () => {
+  const trail = [{ epoch: 0, endOffset: 1 }];
+  for (const fitting of [trailText(trail, 2), trailText([], 2), '']) {
+    const stored: string[] = [];
+    const cluster = clusterWith(({ topics }: OffsetCommitRequest) => {
+      const metadata = topics[0]!.partitions[0]!.committedMetadata!;
+      const fits = metadata.length <= fitting.length;
+      if (fits) stored.push(metadata);
+      return { topics: [{ partitions: [{ errorCode: fits ? ErrorCode.NONE : ErrorCode.OFFSET_METADATA_TOO_LARGE }] }] };
+    });
+    let warnings = 0;
+    const member = new GroupMember(cluster, 'g', [TOPIC], 100, () => warnings++);
+    await member.join(AbortSignal.abort());
+    member.mark({ topic: 't', partition: 0, offset: 2, trail });
+    await Promise.all([member.commit(), member.commit()]);
+    deepEqual([stored, warnings], [[fitting, fitting], fitting === '' ? 1 : 0]);
+  }
 });
