@@ -118,21 +118,30 @@ export class GroupMember {
       if (signal?.aborted === true) return null;
       const current = await this.#cluster.metadata([...new Set(partitions.map(({ topic }) => topic))]);
       await checkAgreesOnIds(this.#cluster, nodeId, current.topics);
-      const request = { groupId: this.#groupId, topics, requireStable: true };
-      const response = this.#accepted(await this.#cluster.ask(nodeId, OFFSET_FETCH, request));
+      const fetchOffsets = async (requireStable: boolean) => {
+        const request = { groupId: this.#groupId, topics, requireStable };
+        return this.#accepted(await this.#cluster.ask(nodeId, OFFSET_FETCH, request)).topics;
+      };
+      const stable = await fetchOffsets(true);
       const offsets = new Map<string, ReadPosition>();
-      for (const { name, partitions: answers } of response.topics) {
+      for (const { name, partitions: answers } of stable) {
         for (const answer of answers) {
-          const noted = parseFirstCount(answer.metadata);
-          if (noted < counts.get(name)!) counts.set(name, noted);
           if (!own.has(`${name}-${answer.partitionIndex}`)) continue;
-          if (answer.errorCode === ErrorCode.UNSTABLE_OFFSET_COMMIT) {
+          if (isUnstable(answer)) {
             throw new AdminError('unavailable', `group ${this.#groupId} has offsets in an open transaction`);
           }
           const { committedOffset: offset, committedLeaderEpoch: lastEpoch } = this.#accepted(answer);
           if (offset >= 0) {
             offsets.set(`${name}-${answer.partitionIndex}`, { offset, lastEpoch, trail: parseTrail(answer.metadata) });
           }
+        }
+      }
+      // Another member's open transaction hides the metadata of its partitions from a request for stable offsets.
+      const lacksMetadata = stable.some((topic) => topic.partitions.some(isUnstable));
+      for (const { name, partitions: answers } of lacksMetadata ? await fetchOffsets(false) : stable) {
+        for (const { metadata } of answers) {
+          const noted = parseFirstCount(metadata);
+          if (noted < counts.get(name)!) counts.set(name, noted);
         }
       }
       return partitions.map((partition) => offsets.get(partitionName(partition)) ?? null);
@@ -310,6 +319,10 @@ export class GroupMember {
   #accepted<Response extends Rejectable>(response: Response): Response {
     return accepted(response, `group ${this.#groupId}`, 'Read');
   }
+}
+
+function isUnstable({ errorCode }: Rejectable): boolean {
+  return errorCode === ErrorCode.UNSTABLE_OFFSET_COMMIT;
 }
 
 function encode<Body extends Fields>(message: Message<Body>, body: Encodable<Message<Body>>): Uint8Array {

@@ -97,3 +97,19 @@ test('metadata that is too long loses the epochs first, and then the partition c
     deepEqual([stored, warnings], [[fitting, fitting], fitting === '' ? 1 : 0]);
   }
 });
+
+test("the first partition count is found although another member's partition has an open transaction", async () => {
+  const cluster = clusterWith(({ requireStable }: { requireStable: boolean }) => {
+    const other = requireStable
+      ? { errorCode: ErrorCode.UNSTABLE_OFFSET_COMMIT, metadata: '' }
+      : { errorCode: 0, metadata: trailText([], 1) };
+    const partitions = [
+      { partitionIndex: 0, ...other },
+      { partitionIndex: 1, errorCode: 0, committedOffset: -1 },
+    ];
+    return { errorCode: 0, topics: [{ name: 't', partitions }] };
+  });
+  const member = new GroupMember(cluster, 'g', [TOPIC], 100);
+  const added = { topic: 't', partition: 1 };
+  deepEqual([await member.committed([added]), member.isAdded(added)], [[null], true]);
+});
