@@ -108,6 +108,20 @@ test('a static member that restarts gets its partitions back, and fences its for
   for (const code of [classic.heartbeat(), classic.join().answer!.errorCode]) equal(code, ErrorCode.FENCED_INSTANCE_ID);
 });
 
+test('a commit tells a replaced static member that it is fenced, so it does not take its place back', () => {
+  for (const Successor of [Classic, Modern]) {
+    const { groups, classic } = classicGroup({}, 'instance');
+    if (Successor === Classic) settle(new Modern(groups), classic);
+    const sender = { memberId: classic.id, groupInstanceId: 'instance', generationIdOrMemberEpoch: classic.generation };
+    const commit = (): number => groups.commit({ 0: 5 }, sender).answer!.topics[0]!.partitions[0]!.errorCode;
+    equal(commit(), ErrorCode.NONE);
+    new Successor(groups, 'instance').poll();
+    equal(commit(), ErrorCode.FENCED_INSTANCE_ID);
+    groups.leave('', 5, { groupInstanceId: 'instance' });
+    equal(commit(), UNKNOWN_MEMBER_ID);
+  }
+});
+
 test('LeaveGroup removes members of either protocol, also by their instance id', () => {
   const { groups, classic } = classicGroup();
   settle(new Modern(groups, 'instance'), classic);
