@@ -97,7 +97,7 @@ export const replicationBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  replicationBug('watermark-from-log-end', 19, 'a new leader takes its whole log for committed', DATA, () =>
+  replicationBug('watermark-from-log-end', 1, 'a new leader takes its whole log for committed', DATA, () =>
     replaceMethod(
       LeaderPartition.prototype,
       'assign',
@@ -110,7 +110,7 @@ export const replicationBugs: readonly PlantedBug[] = [
   ),
   replicationBug(
     'divergence-not-noticed',
-    19,
+    10,
     'a follower claims that its last record is of the current epoch',
     /I/,
     () => {
@@ -125,7 +125,7 @@ export const replicationBugs: readonly PlantedBug[] = [
   replicationBug('truncation-skipped', 2, 'a follower keeps records that its leader does not have', /I3|I17/, () =>
     replaceMethod(FollowerPartition.prototype, 'truncateTo', () => () => {}),
   ),
-  replicationBug('truncated-to-the-start', 18, 'a follower removes committed records too when it truncates', DATA, () =>
+  replicationBug('truncated-to-the-start', 21, 'a follower removes committed records too when it truncates', DATA, () =>
     replaceMethod(
       FollowerPartition.prototype,
       'truncateTo',
@@ -135,10 +135,10 @@ export const replicationBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  replicationBug('answers-about-isr-ignored', 7, 'a refused proposal of an ISR is never repeated', /I17/, () =>
+  replicationBug('answers-about-isr-ignored', 18, 'a refused proposal of an ISR is never repeated', /I17/, () =>
     replaceMethod(Followers.prototype, 'answered', () => () => {}),
   ),
-  replicationBug('unclean-elections', 22, 'any replica can be elected, although the topic forbids it', DATA, () =>
+  replicationBug('unclean-elections', 15, 'any replica can be elected, although the topic forbids it', DATA, () =>
     replaceMethod(
       ImageView.prototype,
       'topicConfig',
@@ -153,7 +153,7 @@ export const replicationBugs: readonly PlantedBug[] = [
   ),
   replicationBug(
     'joining-follower-ignored',
-    0,
+    15,
     'a follower counts only when the metadata has it in the ISR',
     DATA,
     () => ignoreFollowers(({ isInSync }) => !isInSync),
@@ -165,7 +165,7 @@ export const replicationBugs: readonly PlantedBug[] = [
     DATA,
     () => ignoreFollowers(({ caughtUpMs }, _all, host) => host.nowMs() - caughtUpMs > host.lagMsMax),
   ),
-  replicationBug('first-batch-overtaken', 28, "a new leader lets Java's second batch overtake the first", /^I6 /, () =>
+  replicationBug('first-batch-overtaken', 3, "a new leader lets Java's second batch overtake the first", /^I6 /, () =>
     replaceMethod(LogProducers.prototype, 'holdBack', () => () => false),
   ),
   replicationBug('min-insync-ignored', 3, 'acks=all needs no more than the leader', DATA, () =>

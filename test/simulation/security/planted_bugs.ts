@@ -31,7 +31,7 @@ export const securityBugs: readonly PlantedBug[] = [
   ),
   bug(
     'snapshot-keeps-acls',
-    10,
+    12,
     'a snapshot from the leader adds ACLs, but removes none',
     /applied metadata differs/,
     () =>

@@ -21,7 +21,7 @@ export const stallBugs: readonly PlantedBug[] = [
       }),
     })),
   ),
-  bug('fetch-outlives-topic', 15, 'a fetch that has waited keeps the row of a deleted topic', /^I[24] a consumer/, () =>
+  bug('fetch-outlives-topic', 12, 'a fetch that has waited keeps the row of a deleted topic', /^I[24] a consumer/, () =>
     misleadReading((plan, { image }) => ({
       image: overlaid(image, {
         topicById: (id) => plan.topics.find(({ topic }) => topic?.id === id)?.topic ?? undefined,
@@ -30,7 +30,7 @@ export const stallBugs: readonly PlantedBug[] = [
   ),
   bug(
     'plan-outlives-truncation',
-    82,
+    68,
     'compaction overlooks a truncation during its flush',
     /^I7 a consumer misses/,
     () =>
@@ -52,14 +52,14 @@ export const stallBugs: readonly PlantedBug[] = [
   ),
   bug(
     'start-passes-truncation',
-    61,
+    5,
     'the log start in the checkpoint rises during a set-aside',
     /^I1 a log start/,
     letLogStartRise,
   ),
   bug(
     'lookup-passes-append',
-    107,
+    3,
     'a lookup by time trusts an offset entry that was added meanwhile',
     /^I2 a lookup/,
     () =>

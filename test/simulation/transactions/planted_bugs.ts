@@ -19,7 +19,7 @@ const HANGS = /^I7 a transaction hangs/;
 const COPY = /^I7 the copy/;
 
 export const transactionBugs: readonly PlantedBug[] = [
-  bug('commit-answered-early', 121, 'EndTxn is answered before its record is committed', ATOMICITY, () =>
+  bug('commit-answered-early', 33, 'EndTxn is answered before its record is committed', ATOMICITY, () =>
     replaceMethod(
       OpenTransactions.prototype,
       'write',
@@ -44,7 +44,7 @@ export const transactionBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  bug('late-end-accepted', 26, 'in version 2, an EndTxn of the epoch before ends the next transaction', ATOMICITY, () =>
+  bug('late-end-accepted', 9, 'in version 2, an EndTxn of the epoch before ends the next transaction', ATOMICITY, () =>
     changeDecisions((decide) => (current, at) => {
       const decision = decide(current, at);
       if (decision.kind !== 'answer' || current?.phase !== 'Ongoing' || current.version < 2) return decision;
@@ -68,7 +68,7 @@ export const transactionBugs: readonly PlantedBug[] = [
       return write({ ...decision.next, nextProducerId: -1n });
     }),
   ),
-  bug('marker-not-repeated', 0, 'a marker that a partition has rejected counts as written', HANGS, () =>
+  bug('marker-not-repeated', 4, 'a marker that a partition has rejected counts as written', HANGS, () =>
     replaceMethod(
       Attempt.prototype,
       'read',
@@ -78,7 +78,7 @@ export const transactionBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  bug('fenced-producer-verified', 9, 'the coordinator confirms the partitions of a fenced producer', HANGS, () =>
+  bug('fenced-producer-verified', 2, 'the coordinator confirms the partitions of a fenced producer', HANGS, () =>
     changeDecisions((decide) => (current, at) => {
       const decision = decide(current, at);
       if (current === undefined || decision.kind !== 'answer') return decision;
@@ -147,7 +147,7 @@ export const transactionBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  bug('pending-offsets-ignored', 143, 'OffsetFetch does not wait for pending offsets', COPY, () =>
+  bug('pending-offsets-ignored', 39, 'OffsetFetch does not wait for pending offsets', COPY, () =>
     replaceMethod(TransactionalOffsets.prototype, 'isUnstable', () => () => false),
   ),
 ];
