@@ -370,7 +370,10 @@ export class LogOpening {
     const segment = this.#newSegment(base);
     const indexes = new SegmentIndexes();
     let hasTransaction = false;
+    /** Position of the last batch below the recovery point, whose CRC the scan does not check. */
+    let lastSynced = -1;
     const visit = (scanner: BatchScanner): boolean => {
+      if (scanner.lastOffset + 1 === recoveryPoint) lastSynced = scanner.position;
       if (checksCrc && this.#isOffsetRaised(file, size, segment.nextOffset, next)) return false;
       if (checksCrc && this.#fakesRecoveryPoint(file, size, segment.nextOffset)) return false;
       if (checksCrc) return this.#recovered(scanner, segment.nextOffset);
@@ -395,6 +398,9 @@ export class LogOpening {
           `no valid batch at position ${segment.bytes} (offset ${segment.nextOffset})`,
         );
       }
+      const endsWithSynced = !isPadded && lastSynced >= 0 && segment.nextOffset === recoveryPoint;
+      const damage = endsWithSynced ? this.#checkBatch(file, lastSynced, segment.bytes) : null;
+      if (damage !== null) return damage;
       const tail = { baseOffset: base, position: segment.bytes, offset: segment.nextOffset, isDropped: false };
       const failure = isPadded ? null : this.#setAside([tail]);
       if (failure !== null) return failure;
@@ -415,6 +421,15 @@ export class LogOpening {
     this.#segments.push(segment);
     this.#indexes = indexes;
     return isWhole;
+  }
+
+  /** Checks the CRC of the batch in front of a cut. With a damaged length, all that follows it would look like a torn tail. */
+  #checkBatch(file: File, position: number, end: number): LogFailure | null {
+    const scanner = this.#scanner;
+    scanner.begin(file, position, end, 0, 0);
+    if (scanner.next()) return null;
+    if (scanner.error !== null) return LogFailure.ofDisk(scanner.error);
+    return new LogFailure('corrupt', file.path, `no valid batch at position ${position}`);
   }
 
   /**
