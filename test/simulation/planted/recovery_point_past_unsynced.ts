@@ -8,13 +8,15 @@ export const recoveryPointPastUnsynced: PlantedBug = {
   seed: 140,
   finding: /the log does not open|^I[12] |^I19 /,
   plant: () => {
-    const original = Object.getOwnPropertyDescriptor(PartitionLog.prototype, 'recoveryPoint')!;
-    Object.defineProperty(PartitionLog.prototype, 'recoveryPoint', {
-      ...original,
-      get(this: PartitionLog) {
-        return this.logEndOffset;
-      },
-    });
-    return () => Object.defineProperty(PartitionLog.prototype, 'recoveryPoint', original);
+    const open = PartitionLog.open.bind(PartitionLog);
+    PartitionLog.open = (options) => {
+      let log: PartitionLog | undefined;
+      const setRecoveryPoint = (offset: number): void =>
+        options.publication.setRecoveryPoint(log?.logEndOffset ?? offset);
+      const opened = open({ ...options, publication: { ...options.publication, setRecoveryPoint } });
+      if (opened instanceof PartitionLog) log = opened;
+      return opened;
+    };
+    return () => (PartitionLog.open = open);
   },
 };
