@@ -74,7 +74,8 @@ export function readHttpConfig(values: ConfigValues, node: Surroundings | null, 
     isRequired: values.isWritten(KEY),
     tls,
     isSecured,
-    assumesClientAuth: !values.list('process.roles').includes('broker') && !deniesClientAuth(values),
+    assumesClientAuth:
+      !values.list('process.roles').includes('broker') && values.boolean('millrace.http.client.auth.assumed'),
     hasPublicNames: values.boolean('millrace.http.public.names.enable'),
     lagIntervalMs: values.number('millrace.http.lag.interval.ms'),
     servesRemoteClients: values.boolean('millrace.http.remote.enable'),
@@ -161,12 +162,6 @@ function hasLogins({ listeners, links }: Surroundings): boolean {
     listeners.some(({ sasl, tls }) => sasl !== null || asksForCertificate(tls)) ||
     [links.toBrokers, links.toControllers].some(({ login, tls }) => login !== null || asksForCertificate(tls))
   );
-}
-
-/** Whether the start file says that no listener asks for certificates. */
-function deniesClientAuth(values: ConfigValues): boolean {
-  const settings = [...values.all()].filter(({ key }) => key.name.endsWith('ssl.client.auth'));
-  return values.isWritten('ssl.client.auth') && settings.every(({ text }) => /^\s*none\s*$/i.test(text ?? ''));
 }
 
 function asksForCertificate(tls: ListenerTls | null): boolean {

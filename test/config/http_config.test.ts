@@ -66,8 +66,12 @@ test('a controller is secured if its configs say that brokers ask for certificat
 });
 
 test('a controller assumes that SSL listeners ask for certificates, unless its configs deny it', () => {
-  const none = `${CONTROLLER}\nssl.client.auth=none`;
-  const files = [SSL, CONTROLLER, none, `${none}\nlistener.name.outside.ssl.client.auth=required`];
+  const files = [
+    SSL,
+    CONTROLLER,
+    `${CONTROLLER}\nmillrace.http.client.auth.assumed=false`,
+    `${CONTROLLER}\nssl.client.auth=none`,
+  ];
   deepEqual(
     files.map((file) => resolveNode(file).http.assumesClientAuth),
     [false, true, false, true],

@@ -20,6 +20,7 @@ export const MILLRACE_KEYS = [
   ['millrace.http.api.mode', 'STRING', 'read-write', oneOf('read-write', 'read-only', 'off'), 'MEDIUM', 'read-only'],
   ['millrace.http.api.proxies', 'LIST', '', ANY, 'LOW', 'read-only'],
   ['millrace.http.api.remote.enable', 'BOOLEAN', 'false', ANY, 'MEDIUM', 'read-only'],
+  ['millrace.http.client.auth.assumed', 'BOOLEAN', 'true', ANY, 'LOW', 'read-only'],
   ['millrace.http.lag.interval.ms', 'LONG', '5000', between(100, 300_000), 'LOW', 'read-only'],
   ['millrace.http.listener', 'STRING', '127.0.0.1:9404', ANY, 'MEDIUM', 'read-only'],
   ['millrace.http.public.names.enable', 'BOOLEAN', 'false', ANY, 'MEDIUM', 'read-only'],
@@ -83,6 +84,8 @@ export const MILLRACE_EFFECTS: Readonly<Record<(typeof MILLRACE_KEYS)[number][0]
     'IP addresses or networks of proxies whose X-Forwarded-For and X-Forwarded-Proto the JSON API and the console believe.',
   'millrace.http.api.remote.enable':
     'Whether a cluster without authentication serves the JSON API and the console to other machines. Whoever reaches them can read all records.',
+  'millrace.http.client.auth.assumed':
+    'Whether a node that is only a controller assumes that the SSL listeners of brokers ask for certificates, and so demands a login over HTTP.',
   'millrace.http.lag.interval.ms':
     'The pause between two measurements of consumer lag, groups and transactions. They are made only while somebody scrapes.',
   'millrace.http.listener':

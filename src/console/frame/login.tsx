@@ -46,8 +46,8 @@ export function Login({ methods }: Pick<SessionState, 'methods'>): VNode {
   if (methods.length === 0) {
     return (
       <Notice tone="warn">
-        This node accepts neither passwords nor tokens. Give your browser a client certificate, or enable PLAIN, SCRAM
-        or OAUTHBEARER on a listener.
+        This node accepts neither passwords nor tokens. Enable PLAIN, SCRAM or OAUTHBEARER on a listener, or set
+        listener.name.http.ssl.client.auth and give your browser a client certificate.
       </Notice>
     );
   }
