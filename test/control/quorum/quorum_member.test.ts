@@ -279,6 +279,8 @@ test('the wait for the disk begins anew with each sync of a busy leader, and gro
   controllers.voters();
   const leader = controllers.nodes.all.find((node) => controllers.memberOf(node).leadership.isLeader)!;
   const member = controllers.memberOf(leader);
+  // A slow disk would add its own time to each stall.
+  leader.disk.options = { ...leader.disk.options, syncMs: [1, 1] };
   const countWaits = (milliseconds: number): number => {
     const effect = { kind: 'stall', milliseconds } as const;
     leader.disk.faults.arm({ operations: ['sync'], path: '__cluster_metadata-0/0', times: 4, effect });
