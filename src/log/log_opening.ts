@@ -14,7 +14,7 @@ import type { LogOpeningOptions } from './log_opening_options.ts';
 import { findMarkedStart } from './log_start_mark.ts';
 import { openProducers } from './producer_opening.ts';
 import type { OpenedProducers } from './producer_opening.ts';
-import { RecoverySalvage, type RemovedPart } from './recovery_salvage.ts';
+import { hasValidBatch, RecoverySalvage, type RemovedPart } from './recovery_salvage.ts';
 import { Segment } from './segment.ts';
 import { syncCuts } from './segment_cut.ts';
 import { createSegmentFiles, markSegmentDeleted, removeEmptySegment, unlinkDeletedSegment } from './segment_files.ts';
@@ -398,8 +398,8 @@ export class LogOpening {
           `no valid batch at position ${segment.bytes} (offset ${segment.nextOffset})`,
         );
       }
-      const endsWithSynced = !isPadded && lastSynced >= 0 && segment.nextOffset === recoveryPoint;
-      const damage = endsWithSynced ? this.#checkBatch(file, lastSynced, segment.bytes) : null;
+      const endsWithSynced = lastSynced >= 0 && segment.nextOffset === recoveryPoint;
+      const damage = endsWithSynced ? this.#checkBatch(file, lastSynced, segment.bytes, isPadded) : null;
       if (damage !== null) return damage;
       const tail = { baseOffset: base, position: segment.bytes, offset: segment.nextOffset, isDropped: false };
       const failure = isPadded ? null : this.#setAside([tail]);
@@ -424,12 +424,15 @@ export class LogOpening {
   }
 
   /** Checks the CRC of the batch in front of a cut. With a damaged length, all that follows it would look like a torn tail. */
-  #checkBatch(file: File, position: number, end: number): LogFailure | null {
+  #checkBatch(file: File, position: number, end: number, isPadded: boolean): LogFailure | null {
     const scanner = this.#scanner;
     scanner.begin(file, position, end, 0, 0);
     if (scanner.next()) return null;
     if (scanner.error !== null) return LogFailure.ofDisk(scanner.error);
-    return new LogFailure('corrupt', file.path, `no valid batch at position ${position}`);
+    // Cutting off zeros loses nothing, unless the length has grown over later batches. Other damage can be repaired.
+    const losesRecords = !isPadded || hasValidBatch(scanner, file, position + 1, end);
+    if (losesRecords instanceof DiskError) return LogFailure.ofDisk(losesRecords);
+    return losesRecords ? new LogFailure('corrupt', file.path, `no valid batch at position ${position}`) : null;
   }
 
   /**

@@ -293,7 +293,10 @@ export class ProducerOpening implements OpenedProducers {
     let error: DiskError | LogFailure | null = null;
     while (scanner.next()) {
       if (scanner.lastOffset < from) continue;
-      if (!this.#isChecked && scanner.isOfTransaction) error = this.#check();
+      // A raised offset would make the replay skip the batches of the next segment.
+      if (scanner.lastOffset >= segment.nextOffset) {
+        error = new LogFailure('corrupt', file.path, `no valid batch at position ${scanner.position}`);
+      } else if (!this.#isChecked && scanner.isOfTransaction) error = this.#check();
       if (error !== null || (scanner.isControl && !scanner.loadWhole())) break;
       this.replayedBatches++;
       const transaction = this.#apply(scanner);

@@ -108,7 +108,7 @@ export class RecoverySalvage {
 }
 
 /** Returns whether a batch with the right checksum begins anywhere in `[from, size)` of the file. */
-function hasValidBatch(scanner: BatchScanner, file: File, from: number, size: number): boolean | DiskError {
+export function hasValidBatch(scanner: BatchScanner, file: File, from: number, size: number): boolean | DiskError {
   const bytes = new Uint8Array(Math.min(size - from, PIECE_BYTES + headerBytesMax));
   const view = viewOf(bytes);
   let effort = 0;

@@ -7,6 +7,7 @@ import { createMarkFile } from './log_start_mark.ts';
 import type { Segment } from './segment.ts';
 import { baseOffsetOf, deletedSuffix, segmentFileName, segmentPath } from './segment_names.ts';
 import { resumeSegment, walkSegment } from './segment_walk.ts';
+import { storedOffsetAt } from './stored_offset.ts';
 
 /**
  * Mark of a segment that is being cut: an empty file such as
@@ -71,18 +72,8 @@ export function cutSegment(
   let indexes = read ?? new SegmentIndexes();
   indexes.truncateTo(offset - base);
 
-  let end = indexes.lastPosition;
-  scanner.begin(file, end, old.bytes, base, checkNone);
-  let endOffset = base;
-  while (endOffset < offset && scanner.next() && scanner.lastOffset < offset) {
-    end = scanner.position + scanner.bytes;
-    endOffset = scanner.lastOffset + 1;
-  }
-  // A gap or a larger batch makes the cut earlier than wanted. Damage must not, because those records may be committed.
-  const isEarly = endOffset < offset && end < old.bytes && scanner.error === null;
-  const isDamaged = isEarly && !isSoundAt(scanner, file, end, endOffset, old);
-  if (scanner.error !== null) return LogFailure.ofDisk(scanner.error);
-  if (isDamaged) return new LogFailure('corrupt', file.path, `no valid batch at position ${scanner.position}`);
+  const end = findCut(scanner, file, old, indexes, offset);
+  if (end instanceof LogFailure) return end;
   const error = file.truncate(end);
   if (error !== null) return LogFailure.ofDisk(error);
 
@@ -95,6 +86,42 @@ export function cutSegment(
   if (stopped !== 'end') return new LogFailure('corrupt', file.path, `no valid batch at position ${segment.bytes}`);
   const indexError = indexes.write(disk, directory, base);
   return indexError === null ? { segment, indexes } : LogFailure.ofDisk(indexError);
+}
+
+/** Returns the position of the cut. Fails if a damaged header may have moved it, because committed records could be behind it. */
+function findCut(
+  scanner: BatchScanner,
+  file: File,
+  segment: Segment,
+  indexes: SegmentIndexes,
+  offset: number,
+): number | LogFailure {
+  const base = segment.baseOffset;
+  let end = indexes.lastPosition;
+  let endOffset = base;
+  let lastKept = -1;
+  let followsGap = false;
+  scanner.begin(file, end, segment.bytes, base, checkNone);
+  while (endOffset < offset && scanner.next() && scanner.lastOffset < offset) {
+    const isIndexed = lastKept < 0 && end > 0;
+    followsGap = isIndexed
+      ? scanner.lastOffset !== base + indexes.lastRelativeOffset
+      : scanner.baseOffset !== endOffset;
+    lastKept = scanner.position;
+    end = scanner.position + scanner.bytes;
+    endOffset = scanner.lastOffset + 1;
+  }
+  if (scanner.error !== null) return LogFailure.ofDisk(scanner.error);
+  if (end >= segment.bytes || offset <= base) return end;
+  // Either neighbour can confirm an exact cut. An earlier one, at a gap or a larger batch, needs the batch behind it.
+  if (endOffset === offset) {
+    if (storedOffsetAt(file, end) === offset) return end;
+    scanner.begin(file, lastKept, end, base, 0);
+    if (!followsGap && scanner.next()) return end;
+  }
+  if (isSoundAt(scanner, file, end, endOffset, segment)) return end;
+  if (scanner.error !== null) return LogFailure.ofDisk(scanner.error);
+  return new LogFailure('corrupt', file.path, `no valid batch at position ${scanner.position}`);
 }
 
 /** Returns whether a sound batch is at `position`. No checksum covers its offset, so what follows must confirm that. */

@@ -604,11 +604,12 @@ test('a synced batch whose damaged offsets reach the recovery point does not mak
 });
 
 test('a damaged length of the last synced batch does not make the later batches a torn tail (I13)', () => {
-  for (const change of [-1, 1]) {
+  for (const change of [-1, 1, 8192]) {
     const { machine, log, batches, nextOffsets } = written();
     const path = pathOf(log.segments[0]!.baseOffset, '.log');
     machine.restart();
-    const bytes = machine.contents(path).slice();
+    const bytes = new Uint8Array(16_384);
+    bytes.set(machine.contents(path));
     new DataView(bytes.buffer).setInt32(8, batches[0]!.length - 12 + change);
     machine.put(path, bytes);
     const failure = machine.tryOpen(config, { recoveryPoint: nextOffsets[0]! }) as LogFailure;

@@ -265,3 +265,14 @@ test('a damaged header does not make a truncation remove earlier records (I3)', 
     }
   }
 });
+
+test('a damaged batch that seems to end at the offset of a truncation is not taken for the last one (I3)', () => {
+  const batches = numbers(0, 6).map((offset) => batchAt(offset));
+  for (const at of [LENGTH_AT - 1, LAST_OFFSET_DELTA_AT + 3]) {
+    const machine = new LogMachine(1);
+    const log = machine.open({ indexIntervalBytes: 4096 });
+    append(machine, log, batches);
+    machine.storage.file(segmentPath(directory, 0, '.log'))!.flipBit(batches[0]!.length + at, 1);
+    assert.equal(machine.truncate(log, 4)?.kind, 'corrupt');
+  }
+});

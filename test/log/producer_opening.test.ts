@@ -173,3 +173,15 @@ test('an offset that is raised above the recovery point does not hide later abor
   machine.storage.file(logPath)!.flipBit(size + 6, 0);
   assertRefused(machine.tryOpen(config, { recoveryPoint: 5 }), 2 * size);
 });
+
+test('a raised offset at the end of a segment does not hide the next one from a truncation (I7)', () => {
+  const machine = new LogMachine(1);
+  const log = machine.open();
+  writeRecord(machine, log, 1);
+  log.roll();
+  for (const id of [2, 3]) writeRecord(machine, log, id);
+  assert.equal(machine.flush(log), null);
+  assert.equal(machine.disk.unlink(segmentPath(directory, 1, '.snapshot')), null);
+  machine.storage.file(logPath)!.flipBit(7, 4);
+  assert.equal(machine.truncate(log, 2)?.kind, 'corrupt');
+});
