@@ -92,7 +92,8 @@ export class Credentials {
   /** Checks the token of the scheme Bearer (RFC 6750). Refuses one with two names, because a denial may cover only one. */
   async ofToken(token: string): Promise<Outcome> {
     const { kernels } = this.#tools;
-    const claims = parseJwt(token, kernels)?.claims ?? {};
+    const claims = parseJwt(token, kernels)?.claims;
+    if (claims === undefined) return { user: null, why: 'the token is no JSON Web Token' };
     const meant = this.#bearer.filter(({ rules }) => whyNotMeantFor(claims, rules) === null);
     // A name counts even if its listener would refuse the token right now, as when it lacks the keys.
     const names = new Set(meant.flatMap(({ rules }) => subjectOf(claims, rules) ?? []));

@@ -202,6 +202,12 @@ test('a token is no login if two listeners give it different names', async (t) =
   };
   for (const claims of [{ sub: 'a' }, { name: 'b' }, { sub: 'a', name: 'a' }]) equal(await statusOf(claims), 200);
   equal(await statusOf({ sub: 'a', name: 'b' }), 401);
+  // A session takes its token from JSON, which can carry the separator of SASL extensions.
+  const log = { info() {}, warn() {}, error() {} };
+  const node = { image: imageWithBroker } as never;
+  const logins = new Logins({ config: resolveNode(file.join('\n')), clock, kernels: simKernels, log, node });
+  const header = `Bearer ${tokenOf({ sub: 'a', name: 'b' }, clock)}\u0001a=b`;
+  equal('principal' in (await logins.identify(header, {} as never, '::1')), false);
 });
 
 test('the issuer and audience of a token decide which listeners count, and their keys and clock skews do not', async (t) => {
