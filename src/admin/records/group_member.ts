@@ -231,7 +231,12 @@ export class GroupMember {
     const sync = { ...this.#identity, protocolType: 'consumer', protocolName: joined.protocolName, assignments };
     const synced = await heart.ask(nodeId, SYNC_GROUP, sync, TIMEOUTS.rebalanceTimeoutMs);
     if (!this.#isCurrent(synced)) return null;
-    return partitionsOf(decode(consumerProtocolAssignment, synced.assignment)?.assignedPartitions);
+    const assigned = partitionsOf(decode(consumerProtocolAssignment, synced.assignment)?.assignedPartitions);
+    // Some clients assign their own topics to all members. A commit there would hide records from them.
+    const foreign = assigned.find(({ topic }) => !this.#topicIds.has(topic));
+    if (foreign === undefined) return assigned;
+    const why = `has assigned topic ${foreign.topic}, which you did not ask for; use another group`;
+    throw new AdminError('conflict', `group ${this.#groupId} ${why}`);
   }
 
   async #assign({ members, protocolName }: JoinGroupResponse): Promise<{ memberId: string; assignment: Uint8Array }[]> {

@@ -1,4 +1,4 @@
-import { deepEqual } from 'node:assert/strict';
+import { deepEqual, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import { ClusterClient } from '../../../src/admin/cluster_client.ts';
 import type { TopicMetadata } from '../../../src/admin/partitions.ts';
@@ -112,4 +112,20 @@ test("the first partition count is found although another member's partition has
   const member = new GroupMember(cluster, 'g', [TOPIC], 100);
   const added = { topic: 't', partition: 1 };
   deepEqual([await member.committed([added]), member.isAdded(added)], [[null], true]);
+});
+
+test('a member refuses the partitions of a topic that it has not asked for', async () => {
+  // Version 0, partition 0 of topic a, and no user data.
+  const assignment = Buffer.from(['0000', '00000001', '000161', '00000001', '00000000', 'ffffffff'].join(''), 'hex');
+  const answers = [
+    { errorCode: 0, memberId: 'm', leader: 'other' },
+    { errorCode: 0, assignment },
+  ];
+  const member = new GroupMember(
+    clusterWith(() => answers.shift()!),
+    'g',
+    [],
+    100,
+  );
+  await rejects(member.join(new AbortController().signal), /has assigned topic a/);
 });
