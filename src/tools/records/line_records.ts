@@ -31,7 +31,7 @@ export class LineRecords {
   recordOf({ bytes, start, end }: InputLines, nowMs: number): OutgoingRecord | null {
     const { json, keySeparator, keyEncoding, valueEncoding, tombstones, timestamp } = this.#options;
     const record = this.#record;
-    record.timestamp = timestamp ?? nowMs;
+    record.timestamp = typeof timestamp === 'number' ? timestamp : nowMs;
     if (json) {
       if (!this.#readJson(bytes.subarray(start, end))) return null;
     } else if (keySeparator === undefined) {
@@ -52,13 +52,13 @@ export class LineRecords {
   #readJson(line: Buffer): boolean {
     const parsed = parseJsonRecord(line, this.#options);
     if (parsed === null) return false;
-    const { key, partition, timestamp } = this.#options;
+    const { key, partition } = this.#options;
     const record = this.#record;
     if (key === undefined) record.key.set(parsed.key);
     record.value.set(parsed.value);
     record.setHeaders([...parsed.headers, ...this.#headers]);
     record.partition = partition ?? parsed.partition ?? -1;
-    record.timestamp = timestamp ?? parsed.timestampMs ?? record.timestamp;
+    record.timestamp = parsed.timestampMs ?? record.timestamp;
     return true;
   }
 }

@@ -56,7 +56,9 @@ function addProduceOptions(command: Command): Command {
       '-p, --partition <number>',
       "the partition of every record (default: by key, as in Java's producer)",
     ).argParser(single(wholeNumber())),
-    option('--timestamp <time>', 'the time of every record (default: now)').argParser(single(moment)),
+    option('--timestamp <time>', 'the time of every record (default: now)').argParser(
+      single((text) => (text.trim().toLowerCase() === 'now' ? 'now' : moment(text))),
+    ),
     option('-Z, --tombstones', 'send empty values as null'),
     option('-z, --compression <codec>', 'compress the batches').choices(CODEC_NAMES).default('none'),
     option(

@@ -42,7 +42,8 @@ export interface Overrides {
   readonly key?: string;
   readonly partition?: number;
   readonly repartition?: boolean;
-  readonly timestamp?: number;
+  /** `now` is the time at which each line is read. A pipe can stay open for longer than the topic's retention. */
+  readonly timestamp?: number | 'now';
 }
 
 type Members = Readonly<Record<string, unknown>>;

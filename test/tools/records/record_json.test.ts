@@ -1,5 +1,6 @@
 import { equal, throws } from 'node:assert/strict';
 import { test } from 'node:test';
+import { LineRecords } from '../../../src/tools/records/line_records.ts';
 import { jsonLine } from '../../../src/admin/records/content_forms.ts';
 import { parseJsonRecord } from '../../../src/tools/records/record_json.ts';
 
@@ -34,4 +35,11 @@ test('a member that an option replaces may be wrong', () => {
   const line = Buffer.from('{"value":"a","key":5,"partition":-1,"timestampMs":1772375400000000000}');
   equal(String(parseJsonRecord(line, { key: 'k', partition: 0, timestamp: 0 })!.value), 'a');
   throws(() => parseJsonRecord(line, { key: 'k', repartition: true }), /timestampMs/);
+});
+
+test('--timestamp now gives each line its own time', () => {
+  const bytes = Buffer.from('{"value":"a","timestampMs":1}');
+  const records = new LineRecords({ json: true, timestamp: 'now' });
+  for (const nowMs of [5, 9])
+    equal(records.recordOf({ bytes, start: 0, end: bytes.length } as never, nowMs)!.timestamp, nowMs);
 });
