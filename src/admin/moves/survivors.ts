@@ -18,7 +18,7 @@ export async function unfitReplicas(
   const hosts = new Set(partitions.flatMap(({ isr }) => isr));
   for (const { nodeId } of sizes.missing) hosts.delete(nodeId);
   const started = await cluster.gather(hosts, (nodeId) => checkStarted(cluster, nodeId));
-  const { offline, missing } = await offlineInSync(cluster, partitions, [...sizes.missing, ...started.missing]);
+  const { offline, missing } = await offlineInSync(cluster, partitions, [...sizes.missing, ...started.missing], true);
   // Apache Kafka shows a lost directory in Metadata only after a read or write there has failed.
   for (const one of partitions) {
     const name = partitionName(one);

@@ -157,6 +157,11 @@ const FAULTS = {
     metadataAt: (nodeId: number) =>
       nodeId === 1 ? { topics: [] } : Promise.reject(new AdminError('unavailable', 'broker 2 is silent')),
   },
+  'hides the topic': {
+    metadataAt: (nodeId: number) => ({
+      topics: nodeId === 1 ? [] : [{ name: 't', errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, partitions: [] }],
+    }),
+  },
   'has just restarted': {
     versionsOf: () => ({ highest: () => 0 }),
     ask: (nodeId: number) => ({
