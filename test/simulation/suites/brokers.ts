@@ -226,7 +226,11 @@ export function finish(
   }
   // A process may still be paused.
   world.runFor(PAUSE_MS_MAX);
-  makeSpace(nodes.all.filter(({ log }) => log.has('warn', 'they must first set records aside')));
+  const heedWarnings = (): void => {
+    makeSpace(nodes.all.filter(({ log }) => log.has('warn', 'they must first set records aside')));
+    world.schedule(5000, heedWarnings);
+  };
+  heedWarnings();
   // Directories that have failed are used again only after a restart.
   const damaged = nodes.all.filter(({ disk }) => disk.faults.struck.error > 0);
   const found = [...restart(world, nodes, damaged, truth), ...workload.finish()];
