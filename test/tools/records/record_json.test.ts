@@ -40,6 +40,7 @@ test('a member that an option replaces may be wrong', () => {
 test('--timestamp now gives each line its own time', () => {
   const bytes = Buffer.from('{"value":"a","timestampMs":1}');
   const records = new LineRecords({ json: true, timestamp: 'now' });
-  for (const nowMs of [5, 9])
+  for (const nowMs of [5, 9]) {
     equal(records.recordOf({ bytes, start: 0, end: bytes.length } as never, nowMs)!.timestamp, nowMs);
+  }
 });
