@@ -169,18 +169,25 @@ export class LogStart {
     this.#waiting = [];
     log.options.disk.syncDirectoryLater(log.directory, (error) => {
       if (this.#isStopped) return;
-      this.#isSyncing = false;
       const raises = this.#serving;
       this.#serving = [];
       if (raises.length + this.#held.length > 0) {
         const failure = this.#synced(highestOf(raises), error);
-        // After a failure the files go all the same, so that a truncation does not wait for ever.
-        if (failure !== null || log.segments.all[0]!.baseOffset <= lastBase) this.#removeHeld();
+        const isNextSynced = failure === null && log.segments.all[0]!.baseOffset <= lastBase;
+        // The files of a failed log go all the same, so that a truncation does not wait for ever.
+        if (isNextSynced || log.failure !== null) this.#removeHeld();
         answer(raises, failure);
       }
-      if (this.isRising) this.#sync();
-      else log.truncation?.begin();
+      if (error !== null && this.#held.length > 0) log.options.clock.schedule(RETRY_MS, () => this.#goOn());
+      else this.#goOn();
     });
+  }
+
+  #goOn(): void {
+    if (this.#isStopped) return;
+    this.#isSyncing = false;
+    if (this.isRising) this.#sync();
+    else this.#log.truncation?.begin();
   }
 
   #removeHeld(): void {

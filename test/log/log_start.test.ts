@@ -146,6 +146,13 @@ test('a loss of power cannot take both a deleted segment and the one that follow
     writeRecord(machine, log, 1);
     log.advanceLogStartOffset(1, () => {});
     if (seed % 2 === 0) machine.world.runUntil(() => !log.isStartRising, 60_000);
+    if (seed % 4 === 0) {
+      machine.storage.faults.arm({
+        operations: ['syncDirectory'],
+        times: 3,
+        effect: { kind: 'error', code: 'EMFILE' },
+      });
+    }
     assert.equal(log.roll(), null);
     const isRemoved = (): boolean => !machine.names().includes(segmentFileName(0, '.log'));
     machine.world.runUntil(isRemoved, 60_000);
