@@ -23,7 +23,7 @@ export const alterUserScramCredentialsRequest = message('AlterUserScramCredentia
       mustExist: bool({ tag: 20_000, default: false }),
       mustBeNew: bool({ tag: 20_001, default: false }),
     }),
-    /** Lets a user have one change for each mechanism, which are made together. Apache Kafka skips this, and rejects them. */
+    /** Changes several mechanisms of a user, all or none. Apache Kafka ignores the tag, and rejects a user that is named twice. */
     isAtomic: bool({ tag: 20_000, default: false }),
   },
 });

@@ -12,7 +12,7 @@ import {
   alterUserScramCredentialsRequest,
   alterUserScramCredentialsResponse,
 } from '../../protocol/schema/51_alter_user_scram_credentials.ts';
-import { saltAnew } from '../../security/scram_credential.ts';
+import { saltAnew, type SaltedPassword } from '../../security/scram_credential.ts';
 import type { ClientOptions } from '../common/client_arguments.ts';
 import type { ClientSettings } from '../common/client_settings.ts';
 import { commandPorts } from '../common/command_ports.ts';
@@ -103,18 +103,38 @@ async function alterUsers(
       if (errorCode === ErrorCode.NONE) continue;
       if (errorCode !== ErrorCode.RESOURCE_NOT_FOUND) return `says of ${name}: ${errorMessage ?? `error ${errorCode}`}`;
     }
-    // A request can change only one credential of a user. The strongest comes first, because a kept user gets no second try.
-    const credentials = saltAnew(ports, password, before.results[0]?.credentialInfos).toReversed();
-    for (const [at, { mechanism, ...salted }] of credentials.entries()) {
-      // The broker may have old metadata, so the controller checks again that a kept user is new.
-      const mustBeNew = name === keptUser && at === 0;
-      const upsertions = [{ name, mechanism: mechanism.type, ...salted, mustBeNew }];
-      const response = await connection.ask(ALTER_USERS, () => ({ deletions: [], upsertions }));
-      if (response instanceof NoResponse) return response;
-      const failed = response.results.find(({ errorCode }) => errorCode !== 0);
-      if (mustBeNew && failed?.errorCode === ErrorCode.DUPLICATE_RESOURCE) break;
-      if (failed !== undefined) return `says of ${name}: ${failed.errorMessage ?? `error ${failed.errorCode}`}`;
-    }
+    const credentials = saltAnew(ports, password, before.results[0]?.credentialInfos);
+    const problem = await storeCredentials(connection, name, credentials, name === keptUser);
+    if (problem !== null) return problem;
+  }
+  return null;
+}
+
+async function storeCredentials(
+  connection: Connection,
+  name: string,
+  credentials: readonly SaltedPassword[],
+  isKept: boolean,
+): Promise<NoResponse | string | null> {
+  // The strongest comes first, because a kept user gets no second try.
+  const all = credentials.toReversed().map((salted, at) => ({
+    ...salted,
+    name,
+    mechanism: salted.mechanism.type,
+    // The broker may have old metadata, so the controller checks again that a kept user is new.
+    mustBeNew: isKept && at === 0,
+  }));
+  // A controller of Apache Kafka rejects the first request as a duplicate, and needs one for each mechanism.
+  for (const upsertions of [all, ...all.map((one) => [one])]) {
+    const isAtomic = upsertions === all;
+    const response = await connection.ask(ALTER_USERS, () => ({ deletions: [], upsertions, isAtomic }));
+    if (response instanceof NoResponse) return response;
+    const { errorCode, errorMessage } = response.results[0]!;
+    const isDuplicate = errorCode === ErrorCode.DUPLICATE_RESOURCE;
+    if (isDuplicate && isAtomic) continue;
+    if (isDuplicate && isKept) break;
+    if (errorCode !== ErrorCode.NONE) return `says of ${name}: ${errorMessage ?? `error ${errorCode}`}`;
+    if (isAtomic) break;
   }
   return null;
 }

@@ -278,5 +278,8 @@ describe('ACLs, users and quotas', { timeout: 2 * hangLimitMs }, () => {
       await becomes(names, [name]);
       await Promise.all([put(name, { mustExist: true }), root.ask('DELETE', `/users?name=${name}`)]);
     }
+    // A broker that knows this user also knows the outcome of the last round.
+    await put('raced-last', {});
+    await becomes(names, ['raced-last']);
   });
 });

@@ -66,6 +66,13 @@ test('a kept user keeps a password that the broker has not heard of', async () =
   equal(problem, null);
 });
 
+test('one request changes the password for both mechanisms', async () => {
+  const [noError, isAtomic] = ['000000', 'a09c010101'];
+  const { problem, change } = await setAtFake(undefined, noError);
+  match(change, new RegExp(`${ALICE}02.*${ALICE}01.*${isAtomic}$`));
+  equal(problem, null);
+});
+
 test('a new password keeps the iterations of the old one', async () => {
   match((await setAtFake()).change, new RegExp(ALICE + SHA_512_WITH_8192));
 });
