@@ -107,14 +107,19 @@ export class SegmentReplacement {
     log.flusher.removed(this.#old);
     const markError = markReplaced(disk, directory, this.#old);
     if (markError !== null) return this.#failed(markError);
-    const isLinked = linkSwap(disk, directory, baseOffset);
+    // An empty segment overlaps no old one, so it needs no link. After a crash, Apache Kafka would keep the link. A later start
+    // could then put the empty segment inside another one, which hides the records behind it.
+    const isNamed =
+      this.#replacement.bytes === 0
+        ? renameSegment(disk, directory, baseOffset, swapSuffix, '') === null
+        : linkSwap(disk, directory, baseOffset);
     // Without links, the new segment can get its name only after a sync, and readers must wait for that.
-    const error = isLinked ? null : finishSwaps(disk, directory, [baseOffset]);
+    const error = isNamed ? null : finishSwaps(disk, directory, [baseOffset]);
     if (error !== null) return this.#failed(error);
     producers.segmentsRemoved(segments.all.splice(first, this.#old.length, this.#replacement), this.#replacement);
     log.updateIndexMarks();
     const failure = log.publish();
-    if (failure !== null || !isLinked) return this.#end(failure);
+    if (failure !== null || !isNamed) return this.#end(failure);
     this.#syncThen(() => this.#removeSwap());
   }
 

@@ -218,3 +218,30 @@ test('a consumer reads on behind a segment that compaction has emptied', () => {
   machine.storage.faults.arm({ operations: ['read', 'open'], effect: { kind: 'error', code: 'EIO' } });
   assert.equal(reader.locate(machine.snapshot(), second!, found, new ReadPosition()), 'found');
 });
+
+test('an empty segment never has two names, wherever its replacement is interrupted', () => {
+  const batches = Array.from({ length: 80 }, (_, index) => makeBatch({ baseOffset: index, timestamps: [index + 1] }));
+  for (let run = 0; ; run++) {
+    const machine = new LogMachine(run);
+    const log = machine.open({ ...config, gapsAllowed: true });
+    append(machine, log, batches);
+    assert.equal(machine.flush(log), null);
+    const [, second, third] = log.segments.map((segment) => segment.baseOffset);
+    const path = `${directory}/${String(second).padStart(20, '0')}`;
+    for (const suffix of ['.log', '.index', '.timeindex']) machine.put(`${path}${suffix}.cleaned`, new Uint8Array());
+    assert.equal(machine.disk.syncDirectory(directory), null);
+    machine.storage.faults.arm({
+      operations: ['rename', 'link', 'unlink', 'syncDirectory'],
+      after: run >> 2,
+      effect: { kind: 'kill', bytes: 0 },
+    });
+    if (!isKilledWhile(machine, (done) => log.replaceSegments([second!], done))) break;
+    machine.storage.faults.disarm();
+    machine.crash(run % 4 > 0);
+    const isEmpty = (file: string): boolean => machine.disk.exists(file) && machine.contents(file).length === 0;
+    assert.ok(!isEmpty(`${path}.log`) || !isEmpty(`${path}.log.swap`), `run ${run}`);
+    machine.open({ ...config, gapsAllowed: true }, { recoveryPoint: log.recoveryPoint });
+    const kept = isEmpty(`${path}.log`) ? batches.toSpliced(second!, third! - second!) : batches;
+    assert.deepEqual(readAll(machine, machine.reader(), 0), concatenated(kept));
+  }
+});
