@@ -1,5 +1,6 @@
 import type { Disk } from '../port/disk.ts';
 import { DiskError } from '../port/disk.ts';
+import { replaceFile } from './atomic_file.ts';
 import { checkNone, type BatchScanner } from './batch_scanner.ts';
 import { compactedName, gapEndOf, gapsMarkedName } from './gap_marks.ts';
 import { fileNames } from './log_directory.ts';
@@ -7,7 +8,7 @@ import { markedStartOf } from './log_start_mark.ts';
 import { onlyMillraceName } from './new_log.ts';
 import { markSegmentDeleted, unlinkDeletedSegment } from './segment_files.ts';
 import { baseOffsetOf, cleanedSuffix, deletedSuffix, segmentPath, swapSuffix } from './segment_names.ts';
-import { finishSwaps, replacedSuffixes } from './segment_swap.ts';
+import { finishSwaps, replacedSuffixes, unlinkAll } from './segment_swap.ts';
 import { parseIndexMark } from './transaction_index_marks.ts';
 
 /** Returns whether an interrupted removal, replacement or file write has left this file behind. */
@@ -39,6 +40,13 @@ export function tidyDirectory(
     const baseOffset = replacementBaseOf(name, cleanedSuffix);
     if (baseOffset >= 0) lowestCleaned = Math.min(lowestCleaned, baseOffset);
   }
+  // These go first. Without the `.cleaned` files, the start after another crash would take them for valid.
+  const undone = names.filter((name) => replacementBaseOf(name, swapSuffix) >= lowestCleaned);
+  if (undone.length > 0) {
+    const paths = undone.map((name) => `${directory}/${name}`);
+    const error = unlinkAll(disk, paths) ?? disk.syncDirectory(directory);
+    if (error !== null) return error;
+  }
   const left: string[] = [];
   const swaps: number[] = [];
   for (const name of names) {
@@ -46,8 +54,8 @@ export function tidyDirectory(
       left.push(name);
       continue;
     }
-    const isUndone = replacementBaseOf(name, swapSuffix) >= lowestCleaned;
-    if (name.endsWith(deletedSuffix) || name.endsWith(cleanedSuffix) || name.endsWith('.tmp') || isUndone) {
+    if (undone.includes(name)) continue;
+    if (name.endsWith(deletedSuffix) || name.endsWith(cleanedSuffix) || name.endsWith('.tmp')) {
       const error = disk.unlink(`${directory}/${name}`);
       if (error !== null && error.code !== 'ENOENT') return error;
       continue;
@@ -108,10 +116,21 @@ function completeSwaps(
       if (error !== null) return error;
       replaced.push(baseOffset);
     }
+    const indexError = discardLoneIndex(disk, segmentPath(directory, swap, '.txnindex'));
+    if (indexError !== null) return indexError;
   }
   const error = finishSwaps(disk, directory, swaps);
   if (error === null) for (const baseOffset of replaced) unlinkDeletedSegment(disk, directory, baseOffset);
   return error;
+}
+
+/**
+ * Discards a transaction index that has its final name while its log has not. It can be that of the old segment, which would hide
+ * committed records. Without a `.swap` file it can also be the new one. It is emptied then, so that the opening rebuilds it.
+ */
+function discardLoneIndex(disk: Disk, path: string): DiskError | null {
+  if (!disk.exists(path)) return null;
+  return disk.exists(path + swapSuffix) ? disk.unlink(path) : replaceFile(disk, path, new Uint8Array(0));
 }
 
 function endOffsetOf(disk: Disk, path: string, baseOffset: number, scanner: BatchScanner): number | DiskError {

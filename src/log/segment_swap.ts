@@ -54,7 +54,8 @@ export function swapRemovalSteps(disk: Disk, directory: string, baseOffset: numb
   return [renameLog, () => unlinkAll(disk, swaps), () => unlinkAll(disk, [log + cleanedSuffix])];
 }
 
-function unlinkAll(disk: Disk, paths: readonly string[]): DiskError | null {
+/** Files that do not exist are no error. */
+export function unlinkAll(disk: Disk, paths: readonly string[]): DiskError | null {
   for (const path of paths) {
     const error = disk.unlink(path);
     if (error !== null && error.code !== 'ENOENT') return error;
