@@ -160,9 +160,9 @@ function translate(javaPattern: string): RegExp | null {
     )
     // In `[\w-.]`, Java reads the dash as itself. Outside of a class, that is so in both languages.
     .replace(/(\\[wds])-/gi, '$1\\x2d')
-    .replace(/\[[^\]]*\]|\\s|\./gi, (token) => (token === '.' ? JAVA_DOT : withAsciiSpaces(token)));
+    .replace(/\[[^\]]*\]|\\[bs]|\./gi, (token) => JAVA_MEANINGS[token] ?? withAsciiSpaces(token));
   // To Java, `&&` intersects classes, `[` nests them, and `\v` is any line break. JavaScript reads them as single characters.
-  // A class without its `]` looks nested here too, if `JAVA_DOT` follows.
+  // A class without its `]` looks nested here too, if a translated dot follows.
   if (/\[[^\]]*(?:&&|\[)|\\v/.test(source)) return null;
   try {
     return new RegExp(source, ignoresCase ? 'giu' : 'gu');
@@ -178,5 +178,13 @@ function withAsciiSpaces(token: string): string {
     .replaceAll('\\S', String.raw`\x00-\x08\x0e-\x1f\x21-\u{10ffff}`);
 }
 
-/** Java takes U+0085 for a line break too. */
-const JAVA_DOT = String.raw`[^\n\r\x85\u2028\u2029]`;
+const IN_WORD = String.raw`[\p{L}\p{Mn}\p{Nd}_]`;
+const WORD_BOUNDARY = `(?<=${IN_WORD})(?!${IN_WORD})|(?<!${IN_WORD})(?=${IN_WORD})`;
+
+const JAVA_MEANINGS: Readonly<Record<string, string>> = {
+  // Java takes U+0085 for a line break too.
+  '.': String.raw`[^\n\r\x85\u2028\u2029]`,
+  // As in Java 17. JavaScript knows only words of ASCII, and would find the word `admin` in `adminé`.
+  '\\b': `(?=${WORD_BOUNDARY})`,
+  '\\B': `(?!${WORD_BOUNDARY})`,
+};

@@ -75,3 +75,10 @@ test('the rule in the docs keeps users apart, and is refused if a shell has halv
   assert.equal(userOf(rulesOf(line), 'CN=Smith\\, Jane'), 'CN=Smith\\, Jane');
   assert.match(userOf(rulesOf(line.replaceAll('\\\\', '\\')), 'CN=alice')!, /cannot read/);
 });
+
+test('a letter beyond ASCII is a part of its word', () => {
+  const rule = String.raw`RULE:^.*\bCN=(\w+)\b.*$/$1/`;
+  assert.equal(userOf(rule, 'O=a,CN=admin,C=b'), 'admin');
+  for (const subject of ['CN=adminé', 'CN=admin\u0301', 'éCN=admin']) assert.equal(userOf(rule, subject), null);
+  assert.equal(userOf(String.raw`RULE:^CN=(a)\B.$/$1/`, 'CN=aé'), 'a');
+});
