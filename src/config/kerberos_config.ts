@@ -1,5 +1,5 @@
 import type { KerberosClient, KerberosKeys } from '../port/kerberos.ts';
-import { mergesPrincipals, parseKerberosRule, type KerberosRule } from './kerberos_rules.ts';
+import { parseKerberosRule, type KerberosRule } from './kerberos_rules.ts';
 import { MechanismReader } from './mechanism_reader.ts';
 import type { MechanismConfig } from './sasl_config.ts';
 
@@ -36,9 +36,12 @@ export function readKerberosServer(mechanism: MechanismConfig): KerberosServerCo
   for (const text of reader.list('sasl.kerberos.principal.to.local.rules')) {
     const rule = parseKerberosRule(text);
     const named = `the rule ${text} in sasl.kerberos.principal.to.local.rules`;
-    if (typeof rule === 'string') problems.push(`${named} ${rule}`);
-    else rules.push(rule);
-    if (mergesPrincipals(text)) {
+    if (typeof rule === 'string') {
+      problems.push(`${named} ${rule}`);
+      continue;
+    }
+    rules.push(rule);
+    if (rule.mergesPrincipals) {
       warnings.push(`${named} gives different principals the same user name; write $1 for its first group`);
     }
   }

@@ -1,8 +1,13 @@
 import { applyReplacement, compileReplacement, hasLostReference, matchesWhole } from './principal_rules.ts';
 import { hasLostCharacters, InvalidValue } from './value.ts';
 
-/** An element of `sasl.kerberos.principal.to.local.rules`. Returns the user name, or null if it does not apply. */
-export type KerberosRule = (name: KerberosName, defaultRealm: string | null) => string | null;
+/** An element of `sasl.kerberos.principal.to.local.rules`. */
+export interface KerberosRule {
+  /** Returns the user name, or null if the rule does not apply. */
+  readonly userOf: (name: KerberosName, defaultRealm: string | null) => string | null;
+  /** Whether the replacement has only the remains of `$1`, such as sed's `\1`. */
+  readonly mergesPrincipals: boolean;
+}
 
 /** `kafka/host@REALM` is `['REALM', 'kafka', 'host']`, so that `$n` in a rule is an index. */
 type KerberosName = readonly string[];
@@ -23,7 +28,7 @@ export function localNameOf(
   if (hasLostCharacters(principal)) return null;
   const name = instance === undefined ? [realm, primary] : [realm, primary, instance];
   for (const rule of rules) {
-    const user = rule(name, defaultRealm);
+    const user = rule.userOf(name, defaultRealm);
     if (user !== null) return /^[^/@]+$/.test(user) ? user : null;
   }
   return null;
@@ -31,7 +36,7 @@ export function localNameOf(
 
 /** Parses `DEFAULT` or `RULE:[parts:format](filter)s/from/to/g/L`. A string says what is wrong with the rule. */
 export function parseKerberosRule(text: string): KerberosRule | string {
-  if (text === 'DEFAULT') return ([realm, primary], defaultRealm) => (realm === defaultRealm ? primary! : null);
+  if (text === 'DEFAULT') return DEFAULT_RULE;
   const match = RULE.exec(text);
   if (match === null) return 'must be DEFAULT, or have the form RULE:[1:$1@$0](.*@EXAMPLE.COM)s/@.*//';
   const { 2: format = '', 3: filterText, 4: fromText, 5: to = '', 6: repeats, 7: letterCase } = match;
@@ -46,7 +51,7 @@ export function parseKerberosRule(text: string): KerberosRule | string {
   // Kafka keeps such a reference as text only for certificates. With Kerberos, it refuses the client.
   if (from?.missingGroup) return `refers to ${from.missingGroup}, which its pattern lacks`;
 
-  return (name) => {
+  const userOf = (name: KerberosName): string | null => {
     if (name.length !== parts + 1) return null;
     const formatted = format.replace(/\$(\d+)/g, (_, index: string) => name[Number(index)]!);
     if (filter !== null && !matchesWhole(filter, formatted)) return null;
@@ -54,11 +59,11 @@ export function parseKerberosRule(text: string): KerberosRule | string {
     if (letterCase === undefined) return user;
     return letterCase === 'L' ? user.toLowerCase() : user.toUpperCase();
   };
+  // An empty replacement is usual here: it removes the realm.
+  return { userOf, mergesPrincipals: from !== null && /\d/.test(to) && hasLostReference(from) };
 }
 
-/** Whether a rule has the remains of `$1`, such as sed's `\1`. An empty replacement is usual here: it removes the realm. */
-export function mergesPrincipals(text: string): boolean {
-  const [, , , , fromText = '', to = ''] = RULE.exec(text) ?? [];
-  const from = compileReplacement(fromText, to, '');
-  return /\d/.test(to) && !(from instanceof InvalidValue) && hasLostReference(from);
-}
+const DEFAULT_RULE: KerberosRule = {
+  userOf: ([realm, primary], defaultRealm) => (realm === defaultRealm ? primary! : null),
+  mergesPrincipals: false,
+};
