@@ -82,3 +82,10 @@ test('a letter beyond ASCII is a part of its word', () => {
   for (const subject of ['CN=adminé', 'CN=admin\u0301', 'éCN=admin']) assert.equal(userOf(rule, subject), null);
   assert.equal(userOf(String.raw`RULE:^CN=(a)\B.$/$1/`, 'CN=aé'), 'a');
 });
+
+test('a backslash that was doubled outside a properties file is refused', () => {
+  assert.match(userOf(String.raw`RULE:CN=[\\s]?(.*)/$1/`, 'CN=sadmin')!, /has a backslash too many in \\\\s/);
+  for (const name of [String.raw`a\\\\s`, String.raw`(?:\\.|[^,\\])+`, String.raw`.+(?:\\\s)?`]) {
+    assert.equal(userOf(`RULE:CN=${name}/x/`, String.raw`CN=a\\s`), 'x', name);
+  }
+});
