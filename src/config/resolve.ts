@@ -150,6 +150,7 @@ function mergeLayers(sources: ConfigSources, findings: Findings): ReadonlyMap<st
   const lines = sources.file === null ? [] : readFile(sources.file, findings);
   const { entries, ignored } = readEnvironment(sources.environment);
   const ofImage = root === null ? [] : asLinesOfFile(entries);
+  if (root !== null) for (const { name, text, origin } of entries) warnOfLostEscape(name, text, origin.place, findings);
   const providers = readSecretProviders([...lines, ...ofImage], findings);
   const withSecrets = (entry: ConfigEntry): ConfigEntry | [] =>
     putSecretsIn(entry, providers, sources.secrets, findings) ?? [];
@@ -212,11 +213,7 @@ function readFile(file: { readonly path: string; readonly text: string }, findin
     findings.warnings.push(`${repeated} is set more than once; the last value is used`);
   }
   for (const { name, line, text, isContinuation } of read.rawLines) {
-    const escape = lostEscape(name, text);
-    if (escape !== null) {
-      const effect = 'which loses its backslash in a properties file, so a client can get the name of another user';
-      findings.warnings.push(`the line ${file.path}:${line} has ${escape}, ${effect}; write \\${escape}`);
-    }
+    warnOfLostEscape(name, text, `the line ${file.path}:${line}`, findings);
     const mistake = isContinuation ? continuationMistake(name, text.trim()) : null;
     if (mistake !== null) {
       findings.warnings.push(`the line ${file.path}:${line} is a part of the value above it, ${mistake}`);
@@ -225,10 +222,13 @@ function readFile(file: { readonly path: string; readonly text: string }, findin
   return read.entries.filter((one) => !isStrayLine(one));
 }
 
-/** Returns the first escape in a rule for user names that has only one backslash. `CN=\s?` would make `admin` of `sadmin`. */
-function lostEscape(name: string, line: string): string | null {
-  if (!/\.principal\.(?:mapping|to\.local)\.rules$/.test(name)) return null;
-  return /\\[bdpqsw.]/i.exec(line.replaceAll('\\\\', ''))?.[0] ?? null;
+/** Warns of an escape in a rule for user names that has only one backslash. `CN=\s?` would make `admin` of `sadmin`. */
+function warnOfLostEscape(name: string, rawText: string, place: string, findings: Findings): void {
+  if (!/\.principal\.(?:mapping|to\.local)\.rules$/.test(name)) return;
+  const escape = /\\[abdhpqswz.*+|]/i.exec(rawText.replaceAll('\\\\', ''))?.[0];
+  if (escape === undefined) return;
+  const effect = 'which loses its backslash there, so a client can get the name of another user';
+  findings.warnings.push(`${place} has ${escape}, ${effect}; write \\${escape}`);
 }
 
 /** Says what is wrong if a line that continues the value of `name` looks like a comment or a config. Else returns null. */

@@ -479,3 +479,14 @@ test('a backslash that the file takes out of a mapping rule is warned of', () =>
   match(warningsOf(String.raw`CN=\s?(.*)/$1`), /:1 has \\s, .* write \\\\s/);
   for (const meant of [String.raw`CN\=\\s?(.*)\u00e4/$1`, 'CN=(?<name>.*)/${name}']) equal(warningsOf(meant), '');
 });
+
+test('a backslash that the image takes out of a mapping rule is warned of', () => {
+  const warningsOf = (escape: string, root: string): string => {
+    const environment = { MILLRACE_IMAGE_ROOT: root, KAFKA_SSL_PRINCIPAL_MAPPING_RULES: `RULE:CN=${escape}?(.*)/$1/` };
+    return resolveFile('listeners=PLAINTEXT://localhost:9092', { environment }).warnings.join();
+  };
+  for (const escape of ['\\s', '\\h', '\\*'])
+    match(warningsOf(escape, '/'), /_RULES has \\., which loses its backslash/);
+  equal(warningsOf('\\\\s', '/'), '');
+  equal(warningsOf('\\s', ''), '');
+});
