@@ -20,13 +20,15 @@ const REJECTIONS: Readonly<Record<string, string>> = {
   CERT_NOT_YET_VALID: 'or one of its issuers is not valid yet',
   INVALID_PURPOSE:
     'or one of its issuers is not meant for this use; the extended key usage of a client needs clientAuth, that of a ' +
-    'server serverAuth, and an issuer needs CA:TRUE',
+    'server serverAuth, a key usage needs digitalSignature, and an issuer needs CA:TRUE',
+  PATH_LENGTH_EXCEEDED: 'has more intermediate authorities than the pathlen of one of its issuers allows',
   UNABLE_TO_GET_ISSUER_CERT_LOCALLY: `${UNTRUSTED}, or came without its intermediate certificates`,
   // Without key identifiers, OpenSSL finds an issuer by its subject alone. Java tries all that fit.
   CERT_SIGNATURE_FAILURE: `${UNTRUSTED}, or two authorities there have the same subject`,
   DEPTH_ZERO_SELF_SIGNED_CERT: `${UNTRUSTED}, or has the same subject as its authority`,
-  // Node has no names for OpenSSL's complaints about weak algorithms.
-  UNSPECIFIED: 'or one of its issuers is refused, probably for a signature with SHA-1 or an RSA key below 2048 bits',
+  // Node has no names for these complaints of OpenSSL.
+  UNSPECIFIED:
+    'or one of its issuers is refused, probably for a signature with SHA-1, an RSA key below 2048 bits or an unknown critical extension',
 };
 
 const FAILURES: readonly (readonly [RegExp, string])[] = [
