@@ -33,8 +33,9 @@ export async function retentionWarnings(
       const applies = key === POLICY || valueOf(nodeId, topic, POLICY)?.includes('delete');
       if (present === null || next === null || !applies || !keepsLess(key, next, present)) return [];
       const refill = replicas.includes(nodeId) ? ', then remove that replica and add it again' : '';
-      const advice = `first set ${key}=${present} on the topic${refill}`;
-      return { topic, partition, why: `broker ${nodeId} has ${key}=${next}; ${advice}` };
+      // The leader's value is no safe advice, because the brokers of other partitions may keep more.
+      const advice = `first set it on the topic, to a value that keeps the records of all partitions${refill}`;
+      return { topic, partition, why: `broker ${nodeId} has ${key}=${next} instead of ${present}; ${advice}` };
     }),
   );
   return Array.from(

@@ -292,7 +292,7 @@ test('a plan warns of a replica whose broker keeps fewer records', async () => {
     );
   };
   match(await warningsWith('retention.ms', '-1', '5'), /^t-0 can lose records, because broker 3 has retention.ms=5/);
-  match(await warningsWith('retention.bytes', '10', '9'), /can lose records.*set retention.bytes=10 on the topic$/);
+  match(await warningsWith('retention.bytes', '10', '9'), /=9 instead of 10; .*the records of all partitions$/);
   match(await warningsWith('retention.ms', '-1', '5', 2), /broker 2 has retention.ms=5.*add it again$/);
   match(await warningsWith('cleanup.policy', 'compact', 'delete'), /can lose records/);
   deepEqual(await warningsWith('retention.ms', '5', '-1'), '');
