@@ -277,12 +277,12 @@ test('a move that has just ended leaves no replica out of sync', async () => {
 });
 
 test('a plan warns of a replica whose broker keeps fewer records', async () => {
-  const warningsWith = async (name: string, present: string, next: string, oddId = 3) => {
+  const warningsWith = async (name: string, present: string, next: string, oddId = 3, policy = 'delete') => {
     const brokers = [1, 2, 3].map((brokerId) => ({ brokerId }));
     const cluster = Object.assign(clusterWithSilentBroker(), {
       askAny: () => ({ errorCode: 0, brokers, topics: [], nodes: [], otherNodes: [] }),
       ask(nodeId: number) {
-        const values = { 'cleanup.policy': 'delete', [name]: nodeId === oddId ? next : present };
+        const values = { 'cleanup.policy': policy, [name]: nodeId === oddId ? next : present };
         const configs = Object.entries(values).map(([key, value]) => ({ name: key, value }));
         return { errorCode: 0, results: [{ errorCode: 0, resourceName: 't', topics: [], configs }] };
       },
@@ -291,6 +291,8 @@ test('a plan warns of a replica whose broker keeps fewer records', async () => {
       (await planMoves(cluster, { kind: 'replication-factor', topic: 't', replicationFactor: 3 })).warnings,
     );
   };
+  match(await warningsWith('min.compaction.lag.ms', '5', '0', 3, 'compact'), /can lose records/);
+  deepEqual(await warningsWith('min.compaction.lag.ms', '5', '0'), '');
   match(await warningsWith('retention.ms', '-1', '5'), /^t-0 can lose records, because broker 3 has retention.ms=5/);
   match(await warningsWith('retention.bytes', '10', '9'), /=9 instead of 10; .*the records of all partitions$/);
   match(await warningsWith('retention.ms', '-1', '5', 2), /broker 2 has retention.ms=5.*add it again$/);
