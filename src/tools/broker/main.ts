@@ -27,7 +27,7 @@ function addReadingVerbs(broker: Command, context: CommandContext): void {
     .action((options: ParsedClientOptions) =>
       withCluster(options, context, async (cluster) => {
         const facts = await listBrokers(cluster);
-        return { text: brokersText(facts.items), facts, note: await countsNote(cluster) };
+        return { text: brokersText(facts.items), facts, warnings: await countWarnings(cluster) };
       }),
     );
   addClientOptions(broker.command('describe'))
@@ -37,8 +37,9 @@ function addReadingVerbs(broker: Command, context: CommandContext): void {
     .action((nodeId: number, options: ParsedClientOptions & { readonly allConfigs?: boolean }) =>
       withCluster(options, context, async (cluster) => {
         const facts = await describeBroker(cluster, nodeId);
-        const note = await countsNote(cluster);
-        return { text: brokerText(facts, options.allConfigs), facts, note, ...partial(facts.missing) };
+        const gaps = partial(facts.missing);
+        const warnings = [...gaps.warnings, ...(await countWarnings(cluster))];
+        return { text: brokerText(facts, options.allConfigs), facts, ...gaps, warnings };
       }),
     );
   addClientOptions(broker.command('logdirs'))
@@ -52,10 +53,10 @@ function addReadingVerbs(broker: Command, context: CommandContext): void {
     );
 }
 
-/** Whoever sees no replicas on a broker may discard its disk. */
-async function countsNote(cluster: ClusterClient): Promise<string> {
+/** Warns if ACLs may hide topics. A broker with only hidden topics looks empty, so an operator might discard its disk. */
+async function countWarnings(cluster: ClusterClient): Promise<string[]> {
   const isComplete = (await orFailure(mayHideTopics(cluster))) === false;
-  return isComplete ? '' : 'The counts of leaders and replicas cover only the topics that you may describe.\n';
+  return isComplete ? [] : ['the counts of leaders and replicas cover only the topics that you may describe'];
 }
 
 const ALTER_HELP = `

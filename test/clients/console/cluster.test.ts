@@ -456,6 +456,7 @@ describe('the console of a cluster', { skip }, () => {
     await ui.visit('topic?name=orders&order=live', 'TOPIC_AUTHORIZATION_FAILED');
     await ui.visit('groups', 'No groups to show');
     await ui.visit('overview', 'Every partition that you may see');
+    for (const view of ['cluster', 'broker?id=1']) await ui.visit(view, 'only the topics that you may describe');
     await ui.visit('threads', 'Ask an administrator');
     const cookies = await ui.page.context().cookies();
     await ui.page.context().clearCookies();

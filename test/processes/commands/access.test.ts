@@ -124,7 +124,7 @@ describe('ACLs, users and quotas', { timeout: 2 * hangLimitMs }, () => {
     await admin.expect(`user create guest --password-file ${fileWith('word')}`);
     const guest = loginOf('guest', 'word');
     await logsIn(guest);
-    for (const line of ['broker list', `broker describe ${await onlyBroker()}`]) {
+    for (const line of ['broker list', 'broker list -o json', `broker describe ${await onlyBroker()}`]) {
       await guest.expect(line, /only the topics that you may describe/);
       equal((await admin.run(line)).complained, '');
     }

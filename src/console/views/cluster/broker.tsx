@@ -9,6 +9,7 @@ import { BrokerLink, bytes, count, Name, UNKNOWN } from '../../parts/text.tsx';
 import { pathSegment } from '../../state/api.ts';
 import { linkTo, usePlace } from '../../state/place.ts';
 import { useQuery } from '../../state/query.ts';
+import { useSession } from '../../state/session.ts';
 import { Settings } from '../settings.tsx';
 import { Drain } from './moves.tsx';
 
@@ -38,6 +39,7 @@ export function Broker(): VNode {
                 'Out of sync': count(broker.outOfSync),
               }}
             />
+            <CountsNote />
             <Tabs
               keep={{ id }}
               tabs={{
@@ -57,6 +59,10 @@ export function Broker(): VNode {
       </Loaded>
     </View>
   );
+}
+
+export function CountsNote(): VNode | null {
+  return useSession().isSecured ? <small>These counts cover only the topics that you may describe.</small> : null;
 }
 
 export function BrokerState({ isFenced }: BrokerSummary): VNode {

@@ -8,7 +8,7 @@ import { Loaded } from '../../parts/loaded.tsx';
 import { type Column, figure, List, LocalList } from '../../parts/table.tsx';
 import { BrokerLink, digits, duration, moment, Name, UNKNOWN } from '../../parts/text.tsx';
 import { useQuery } from '../../state/query.ts';
-import { addressOf, BrokerState, DIRECTORY_COLUMNS, NO_DIRECTORIES } from './broker.tsx';
+import { addressOf, BrokerState, CountsNote, DIRECTORY_COLUMNS, NO_DIRECTORIES } from './broker.tsx';
 import { ElectLeaders, Reassignments, Rebalance } from './moves.tsx';
 
 export function Cluster(): VNode {
@@ -22,7 +22,12 @@ export function Cluster(): VNode {
     <View title="Cluster" actions={actions}>
       <Tabs
         tabs={{
-          Brokers: <List label="brokers" path="/brokers" columns={BROKER_COLUMNS} />,
+          Brokers: (
+            <>
+              <List label="brokers" path="/brokers" columns={BROKER_COLUMNS} />
+              <CountsNote />
+            </>
+          ),
           Directories: (
             <List
               label="directories"
