@@ -5,14 +5,14 @@
 import { AdminError, orFailure } from '../admin_error.ts';
 import { gatherFromBrokers } from '../brokers.ts';
 import type { ClusterClient } from '../cluster_client.ts';
-import { describeConfigs, topicConfigs, writeConfigs } from '../configs.ts';
+import { describeConfigs, topicConfigs, writeConfigs, type ConfigOwner } from '../configs.ts';
 import { existingTopics } from '../partitions.ts';
 import type { MissingNode } from '../shapes/common.ts';
 import { ongoingMoves, type OngoingMove } from './reassignments.ts';
 
 type Copy = Omit<OngoingMove, 'removing'>;
 
-/** Rejects if a throttle for these topics would overwrite one that an operator has set to last, or if the user may not set rates. */
+/** Rejects if a throttle for these topics would overwrite one that an operator has set to last, or if the user may not set it. */
 export async function checkThrottleIsFree(cluster: ClusterClient, topics: readonly string[]): Promise<void> {
   const { ofMoves, lasting, hidden } = await throttledTopics(cluster, await ongoingMoves(cluster));
   const unchecked = topics.find((name) => hidden.has(name));
@@ -29,11 +29,9 @@ export async function checkThrottleIsFree(cluster: ClusterClient, topics: readon
     );
   const topic = topics.find((name) => lasting.has(name));
   if (topic !== undefined) throw refusal(`topic ${topic}`, LISTS);
-  // Such a user would leave the lists behind, and the next move would then take an operator's rates for its own.
-  const trial = await orFailure(writeConfigs(cluster, { nodeId: null }, { unset: RATES, dryRun: true }));
-  if (trial instanceof AdminError && trial.kind === 'denied') {
-    throw new AdminError('denied', '--throttle needs AlterConfigs on the cluster', trial.errorCode);
-  }
+  // A denial halfway would leave lists without rates. The next move would then mistake an operator's rates for its own.
+  await checkMayAlter(cluster, { nodeId: null }, RATES);
+  for (const name of new Set(topics)) await checkMayAlter(cluster, { topic: name }, [...LISTS]);
   if (ofMoves.size > 0) return;
   await gatherFromBrokers(cluster, async (nodeId) => {
     const configs = await describeConfigs(cluster, { nodeId });
@@ -41,6 +39,13 @@ export async function checkThrottleIsFree(cluster: ClusterClient, topics: readon
       throw refusal(`broker ${nodeId}`, RATES);
     }
   });
+}
+
+async function checkMayAlter(cluster: ClusterClient, owner: ConfigOwner, keys: string[]): Promise<void> {
+  const trial = await orFailure(writeConfigs(cluster, owner, { unset: keys, dryRun: true }));
+  if (!(trial instanceof AdminError) || trial.kind !== 'denied') return;
+  const resource = 'topic' in owner ? `topic ${owner.topic}` : 'the cluster';
+  throw new AdminError('denied', `--throttle needs AlterConfigs on ${resource}`, trial.errorCode);
 }
 
 /** Limits what each broker sends and receives for new replicas. Returns the brokers that could not be told. */

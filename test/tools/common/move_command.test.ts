@@ -6,12 +6,20 @@ import { ErrorCode } from '../../../src/protocol/errors.ts';
 import type { Session } from '../../../src/tools/common/cluster_command.ts';
 import { moveReplicas, type MoveOptions } from '../../../src/tools/common/move_command.ts';
 
-/** Moves `t-0` from broker 1 to 2, with a throttle. Changes of configs are denied always, or once it has moved. */
-function throttledMove(denial: 'always' | 'afterwards', complaints: string[]): ReturnType<typeof moveReplicas> {
+/** Moves `t-0` from broker 1 to 2, with a throttle. Changes of configs are denied always, for the topic, or once it has moved. */
+function throttledMove(
+  denial: 'always' | 'topic' | 'afterwards',
+  complaints: string[],
+): ReturnType<typeof moveReplicas> {
   let host = 1;
-  const ask = (_nodeId: number, { request: { apiKey } }: { request: { apiKey: number } }): object => {
+  const ask = (
+    _nodeId: number,
+    { request: { apiKey } }: { request: { apiKey: number } },
+    body: { resources?: { resourceName: string }[] },
+  ): object => {
     if (apiKey === ApiKey.AlterPartitionReassignments) host = 2;
-    const errorCode = denial === 'always' || host === 2 ? ErrorCode.CLUSTER_AUTHORIZATION_FAILED : 0;
+    const isDenied = denial === 'topic' ? body.resources?.[0]?.resourceName === 't' : denial === 'always' || host === 2;
+    const errorCode = isDenied ? ErrorCode.CLUSTER_AUTHORIZATION_FAILED : 0;
     return {
       errorCode: 0,
       brokers: [{ brokerId: 1 }, { brokerId: 2 }],
@@ -49,8 +57,9 @@ test('a finished move is reported even if its throttle stays', async () => {
   match(complaints.join(''), /a throttle may be left/);
 });
 
-test('a user who may not set rates leaves no half of a throttle behind', async () => {
+test('a user who may not set rates or lists leaves no half of a throttle behind', async () => {
   const complaints: string[] = [];
   await rejects(throttledMove('always', complaints), /--throttle needs AlterConfigs on the cluster/);
+  await rejects(throttledMove('topic', complaints), /--throttle needs AlterConfigs on topic t/);
   deepEqual(complaints, []);
 });
