@@ -191,7 +191,16 @@ export function checkArrival(cluster: ClusterClient, assignments: readonly Assig
     const places = new Map(topics.flatMap(partitionsOf).map((one) => [partitionName(one), setOf(one.replicas)]));
     const astray = assignments.filter((one) => places.get(partitionName(one)) !== setOf(one.replicas));
     if (astray.length === 0) return;
-    throw new AdminError('unavailable', `the move of ${partitionsText(astray)} was cancelled or changed meanwhile`);
+    const denied = topics.filter(({ errorCode }) => errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+    const hidden = new Set(denied.map(({ name }) => name));
+    const changed = astray.filter(({ topic }) => !hidden.has(topic));
+    if (changed.length > 0) {
+      throw new AdminError('unavailable', `the move of ${partitionsText(changed)} was cancelled or changed meanwhile`);
+    }
+    throw new AdminError(
+      'denied',
+      `the move of ${partitionsText(astray)} has ended, but checking its result needs Describe on the topic`,
+    );
   });
 }
 

@@ -1,7 +1,19 @@
 import { deepEqual, match, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ClusterClient } from '../../../src/admin/cluster_client.ts';
-import { cancelMoves, stillOngoing } from '../../../src/admin/moves/reassignments.ts';
+import { cancelMoves, checkArrival, stillOngoing } from '../../../src/admin/moves/reassignments.ts';
+import { ErrorCode } from '../../../src/protocol/errors.ts';
+
+test('the move of a hidden topic is not called cancelled', async () => {
+  const topics = [{ name: 'hidden', errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, partitions: [] }];
+  const cluster = {
+    retrying: (work: () => unknown) => work(),
+    metadata: () => ({ topics }),
+  } as unknown as ClusterClient;
+  const move = { topic: 'hidden', partition: 0, replicas: [2] };
+  await rejects(checkArrival(cluster, [move]), /hidden-0 has ended, but .* needs Describe/);
+  await rejects(checkArrival(cluster, [move, { ...move, topic: 't' }]), /the move of t-0 was cancelled/);
+});
 
 test('a confirmed move is told from one that has ended or replaced it', async () => {
   const partitions = [0, 1].map((partitionIndex) => ({
