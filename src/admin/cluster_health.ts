@@ -83,12 +83,11 @@ export async function checkHealth(cluster: ClusterClient): Promise<ClusterHealth
   return { isHealthy: problems.length === 0, problems, unchecked, offline, underMinIsr, underReplicated };
 }
 
-/** The usual text of NOT_LEADER_OR_FOLLOWER speaks of a broker and a partition, which would mislead here. */
 function quorumProblem({ kind, errorCode, message }: AdminError): string {
   if (kind !== 'unavailable') return message;
   const finding =
     errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER
-      ? 'the quorum of controllers has no leader'
+      ? message
       : `no leader of the quorum answers${errorCode === null ? ` (${message})` : ''}`;
   return `${finding}; more than half of the voting controllers must run and reach each other`;
 }

@@ -1,12 +1,13 @@
 import { ZERO_UUID } from '../base/uuid.ts';
 import { addressText } from '../config/address.ts';
+import { ErrorCode } from '../protocol/errors.ts';
 import {
   describeQuorumRequest,
   describeQuorumResponse,
   type DescribeQuorumResponse,
 } from '../protocol/schema/55_describe_quorum.ts';
 import type { DescribeClusterResponse } from '../protocol/schema/60_describe_cluster.ts';
-import { accepted } from './admin_error.ts';
+import { accepted, AdminError } from './admin_error.ts';
 import { describeCluster } from './brokers.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { known } from './partitions.ts';
@@ -15,8 +16,13 @@ import type { Quorum, QuorumMember } from './shapes/quorum.ts';
 /** Asks the leader of the metadata quorum, through a broker. */
 export async function describeQuorum(cluster: ClusterClient): Promise<Quorum> {
   const described = await describeCluster(cluster);
-  const response = accepted(await cluster.askAny(DESCRIBE_QUORUM, { topics: [METADATA_PARTITION] }), 'the quorum');
-  accepted(response.topics[0]!.partitions[0]!, 'the quorum');
+  const response = await cluster.askAny(DESCRIBE_QUORUM, { topics: [METADATA_PARTITION] });
+  const outcome = response.errorCode === ErrorCode.NONE ? response.topics[0]!.partitions[0]! : response;
+  // The usual text of this error speaks of a broker and a partition.
+  if (outcome.errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER) {
+    throw new AdminError('unavailable', 'the quorum of controllers has no leader', outcome.errorCode);
+  }
+  accepted(outcome, 'the quorum');
   return quorumOf(response, described);
 }
 

@@ -1,8 +1,9 @@
-import { deepEqual, match } from 'node:assert/strict';
+import { deepEqual, match, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import { AdminError } from '../../src/admin/admin_error.ts';
 import { ClusterClient } from '../../src/admin/cluster_client.ts';
 import { checkHealth } from '../../src/admin/cluster_health.ts';
+import { describeQuorum } from '../../src/admin/quorum.ts';
 import { listTopics } from '../../src/admin/topics.ts';
 import { ErrorCode } from '../../src/protocol/errors.ts';
 
@@ -56,6 +57,10 @@ function clusterWithOfflineLog(replicaNodes: number[]): ClusterClient {
 test('an offline log that counts as in sync is a problem', async () => {
   const { problems } = await checkHealth(clusterWithOfflineLog([1, 2]));
   deepEqual(problems.at(-1), 'offline logs that count as in sync: t-0');
+});
+
+test('the description of a quorum says that it has no leader', async () => {
+  await rejects(describeQuorum(clusterWithOfflineLog([1])), /the quorum of controllers has no leader/);
 });
 
 test('a list of topics counts a lone offline log', async () => {
