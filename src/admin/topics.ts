@@ -7,10 +7,18 @@ import { distinctNodes } from './brokers.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { configList, describeConfigs } from './configs.ts';
 import { replicaSizes } from './log_dirs.ts';
-import { withoutMoves } from './moves/reassignments.ts';
+import { ongoingMoves, withoutMoves } from './moves/reassignments.ts';
 import { withoutOfflineLeaders } from './newest_leaders.ts';
 import { listOffsets } from './offsets.ts';
-import { checkedName, existingTopics, known, partitionsOf, type TopicMetadata } from './partitions.ts';
+import {
+  checkedName,
+  existingTopics,
+  known,
+  partitionName,
+  partitionsOf,
+  type PartitionState,
+  type TopicMetadata,
+} from './partitions.ts';
 import type { TopicRow } from './shapes/live.ts';
 import type { CreatedTopic, NewPartitions, NewTopic, TopicDescription } from './shapes/topics.ts';
 
@@ -29,7 +37,8 @@ export async function listTopics(cluster: ClusterClient): Promise<TopicSummary[]
   const incomplete = partitions.filter(({ isr, replicas }) => isr.length < replicas.length);
   using fork = cluster.fork();
   const late = fork.pause(DETAILS_WAIT_MS);
-  const [lagging, confirmed] = await Promise.all([
+  const [adding, lagging, confirmed] = await Promise.all([
+    addingReplicas(cluster, incomplete),
     Promise.race([withoutMoves(fork, incomplete), late.then(() => incomplete)]),
     // An advertised address can reject this client, which must not fail the list.
     Promise.race([orFailure(withoutOfflineLeaders(fork, partitions)), late.then(() => partitions)]),
@@ -38,7 +47,7 @@ export async function listTopics(cluster: ClusterClient): Promise<TopicSummary[]
   const laggingOf = Map.groupBy(lagging, ({ topic }) => topic);
   const leaderlessOf = Map.groupBy(leaderless, ({ topic }) => topic);
   return topics.map((topic) => ({
-    ...summaryOf(topic),
+    ...summaryOf(topic, adding),
     underReplicated: laggingOf.get(topic.name)?.length ?? 0,
     offline: leaderlessOf.get(topic.name)?.length ?? 0,
   }));
@@ -47,11 +56,12 @@ export async function listTopics(cluster: ClusterClient): Promise<TopicSummary[]
 export async function describeTopic(cluster: ClusterClient, name: string): Promise<TopicDescription> {
   const topics = await existingTopics(cluster, [name]);
   const states = partitionsOf(topics[0]!);
-  const [starts, ends, sizes, configs] = await Promise.all([
+  const [starts, ends, sizes, configs, adding] = await Promise.all([
     listOffsets(cluster, states, 'earliest', { topics }),
     listOffsets(cluster, states, 'latest', { topics }),
     replicaSizes(cluster, states),
     unlessDenied(describeConfigs(cluster, { topic: name })),
+    addingReplicas(cluster, states),
   ]);
   const partitions = states.map(({ topic, ...state }, at) => ({
     ...state,
@@ -59,7 +69,7 @@ export async function describeTopic(cluster: ClusterClient, name: string): Promi
     endOffset: ends.offsets[at]!.offset,
     sizeBytes: sizes.bytesOf({ topic, ...state }, state.leader),
   }));
-  const { isInternal, replicationFactor } = summaryOf(topics[0]!);
+  const { isInternal, replicationFactor } = summaryOf(topics[0]!, adding);
   const missing = distinctNodes(sizes.missing, starts.missing, ends.missing);
   return { name, topicId: topics[0]!.topicId, isInternal, replicationFactor, partitions, configs, missing };
 }
@@ -129,13 +139,31 @@ export async function addPartitions(
   return { topic, count, dryRun };
 }
 
-function summaryOf({ name, isInternal, partitions }: TopicMetadata): Omit<TopicSummary, 'underReplicated' | 'offline'> {
+/** Returns the replicas that moves are adding, by `partitionName`. Returns none if the controller is late or denies the request. */
+async function addingReplicas(
+  cluster: ClusterClient,
+  partitions: readonly PartitionState[],
+): Promise<Map<string, number[]>> {
+  if (partitions.every(({ isr, replicas }) => isr.length === replicas.length)) return new Map();
+  using fork = cluster.fork();
+  const moves = await orFailure(Promise.race([ongoingMoves(fork), fork.pause(DETAILS_WAIT_MS).then(() => [])]));
+  if (moves instanceof AdminError) return new Map();
+  return new Map(moves.map((move) => [partitionName(move), move.adding]));
+}
+
+function summaryOf(
+  { name, isInternal, partitions }: TopicMetadata,
+  adding: ReadonlyMap<string, readonly number[]>,
+): Omit<TopicSummary, 'underReplicated' | 'offline'> {
+  const counts = partitions.map(({ partitionIndex: partition, replicaNodes }) => {
+    const added = adding.get(partitionName({ topic: name, partition }));
+    return replicaNodes.filter((id) => !added?.includes(id)).length;
+  });
   return {
     name,
     isInternal,
     partitions: partitions.length,
-    // A partition has more replicas while it moves.
-    replicationFactor: partitions.reduce((least, one) => Math.min(least || Infinity, one.replicaNodes.length), 0),
+    replicationFactor: counts.reduce((least, count) => Math.min(least || Infinity, count), 0),
   };
 }
 

@@ -187,7 +187,8 @@ describe('commands for topics, brokers and the cluster', { skip: skipOnKafka }, 
     const [move] = v.parse(pageOf(reassignment), await api.get('/reassignments')).items;
     ok(move!.copiedBytes! < move!.totalBytes!);
     await cli.until('cluster health', /is healthy/);
-    await cli.expect('topic list large', /^large +1 +\d +0 +0$/m);
+    await cli.expect('topic list large', /^large +1 +1 +0 +0$/m);
+    await cli.until('topic describe large', /^replicas +1$/m);
     await cli.refuses('topic alter large -r 3 --yes', /a move of large-0 is under way/);
     await cli.refuses('cluster reassign --cancel', /large-0.*--yes/s);
     deepEqual(await api.ask('DELETE', '/reassignments?topic=timed'), { partitions: [], warnings: [] });
