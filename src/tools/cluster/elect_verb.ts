@@ -7,7 +7,7 @@ import { addClientOptions, type ParsedClientOptions } from '../common/client_arg
 import { addYesOption, withCluster } from '../common/cluster_command.ts';
 import type { CommandContext } from '../common/entry.ts';
 import { listing, type Column } from '../common/listing.ts';
-import { outcomesReport } from '../common/move_command.ts';
+import { errorsOf, outcomesReport } from '../common/move_command.ts';
 
 export function addElect(noun: Command, context: CommandContext): void {
   addYesOption(addClientOptions(noun.command('elect')))
@@ -26,7 +26,9 @@ export function addElect(noun: Command, context: CommandContext): void {
           await confirm('Records that the new leaders lack will be lost for good. Elect them?', text);
         }
         const facts = await electLeaders(cluster, partitions, election);
-        return isChange ? outcomesReport('Elected a leader for', facts) : { text, facts };
+        return isChange
+          ? outcomesReport('Elected a leader for', facts)
+          : { text, facts, warnings: errorsOf(facts.partitions) };
       }),
     );
 }
