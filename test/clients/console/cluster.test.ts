@@ -473,7 +473,9 @@ describe('the console of a cluster', { skip }, () => {
     await ui.checkAccessible();
     await ui.visit('threads', 'Wheels are threads', 'Node 3 is missing');
     await ui.visit('cluster?tab=directories', 'Volume used', 'Node 3 is missing');
-    await ui.visit('topic?name=orders&tab=partitions', '3 out of sync');
+    await ui.visit('topics', 'orders');
+    await ui.see(/\d partitions? out of sync/);
+    await ui.visit('topic?name=orders&tab=partitions', 'broker 3 out of sync');
     await cluster.nodes[0].kill();
     await ui.see(/does not respond.*out of date/);
     await ui.see('3 out of sync');

@@ -96,7 +96,9 @@ const COLUMNS: Column<TopicDescription['partitions'][number]>[] = [
   {
     title: 'Replicas',
     cell: ({ replicas, isr }) =>
-      replicas.map((id) => (isr.includes(id) ? <Badge>{id}</Badge> : <Badge tone="warn">{id} out of sync</Badge>)),
+      replicas.map((id) =>
+        isr.includes(id) ? <Badge>{id}</Badge> : <Badge tone="warn">broker {id} out of sync</Badge>,
+      ),
   },
   figure('Start offset', 'startOffset', digits),
   figure('End offset', 'endOffset', digits),

@@ -1,13 +1,14 @@
 import type { VNode } from 'preact';
 
 import type { TopicRow } from '../../../admin/shapes/live.ts';
+import { countText } from '../../../base/figures.ts';
 import { Command } from '../../parts/command.tsx';
 import { Opens } from '../../parts/dialog.tsx';
 import { Check } from '../../parts/fields.tsx';
 import { Badge, Empty, View } from '../../parts/layout.tsx';
 import { Pinned } from '../../parts/pins.tsx';
 import { type Column, figure, List } from '../../parts/table.tsx';
-import { byteRate, bytes, count, rate, TopicLink } from '../../parts/text.tsx';
+import { byteRate, bytes, rate, TopicLink } from '../../parts/text.tsx';
 import { refine, usePlace } from '../../state/place.ts';
 import { useSession } from '../../state/session.ts';
 import { CreateTopic } from './changes.tsx';
@@ -52,8 +53,8 @@ export const TOPIC_COLUMNS: Column<TopicRow>[] = [
 ];
 
 function State({ offline, underReplicated }: TopicRow): VNode {
-  if (offline > 0) return <Badge tone="bad">{count(offline)} offline</Badge>;
-  if (underReplicated > 0) return <Badge tone="warn">{count(underReplicated)} out of sync</Badge>;
+  if (offline > 0) return <Badge tone="bad">{countText(offline, 'partition')} offline</Badge>;
+  if (underReplicated > 0) return <Badge tone="warn">{countText(underReplicated, 'partition')} out of sync</Badge>;
   return <Badge tone="good">in sync</Badge>;
 }
 
