@@ -1,5 +1,6 @@
 import type { Writable } from 'node:stream';
 import { AdminError } from '../../admin/admin_error.ts';
+import { partitionName } from '../../admin/partitions.ts';
 import type { FetchedRecords, ReadRange } from '../../admin/records/fetched_records.ts';
 import { growingWriter } from '../../admin/records/record_bytes.ts';
 import { afterGrace } from './grace.ts';
@@ -60,10 +61,24 @@ export class RecordPrinter {
     while (this.#wanted > 0 && writer.position < CHUNK_BYTES) {
       if (!records.next()) return false;
       if (!this.#isInPeriod(records.timestamp)) continue;
-      this.#format(writer, records);
+      this.#add(records);
       this.#wanted--;
     }
     return true;
+  }
+
+  /** A record can be too long for a string once it is escaped. The range then goes back to it, so that no group commits past it. */
+  #add(records: FetchedRecords): void {
+    const { position } = this.#writer;
+    try {
+      this.#format(this.#writer, records);
+    } catch (error) {
+      this.#writer.position = position;
+      records.range.offset = records.offset;
+      const what = `partition ${partitionName(records.range)}: the record at offset ${records.offset}`;
+      const why = (error as Error).message;
+      throw new AdminError('invalid', `${what} cannot be printed in this format (${why}); choose another with -f`);
+    }
   }
 
   /** Returns false if the reader has gone, as `head` does, or still does not read some time after Ctrl-C. */

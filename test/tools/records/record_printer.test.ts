@@ -1,0 +1,24 @@
+import { deepEqual, rejects } from 'node:assert/strict';
+import { PassThrough } from 'node:stream';
+import { test } from 'node:test';
+import { FetchedRecords } from '../../../src/admin/records/fetched_records.ts';
+import type { WriteRecord } from '../../../src/tools/records/record_formats.ts';
+import { RecordPrinter } from '../../../src/tools/records/record_printer.ts';
+import { recordBatch } from '../../processes/record_batch.ts';
+import { kernels } from '../kernels.ts';
+
+test('a record that cannot be formatted is neither written in part nor counted as written', async () => {
+  const range = { topic: 't', partition: 0, offset: 0, endOffset: Infinity };
+  const records = new FetchedRecords(range, { records: recordBatch(['a', 'b']), abortedTransactions: null }, kernels);
+  const format: WriteRecord = (writer, { offset }) => {
+    writer.int8(offset);
+    if (offset === 1) throw new RangeError('Invalid string length');
+  };
+  const output = new PassThrough();
+  const printer = new RecordPrinter(output, format, Infinity, new AbortController().signal, () => true);
+  const marks: number[] = [];
+  const printing = printer.print(records, printer.ended, ({ offset }) => void marks.push(offset));
+  await rejects(printing);
+  deepEqual([marks, output.read()], [[1], Buffer.of(0)]);
+  await rejects(printing, /t-0: the record at offset 1 /);
+});
