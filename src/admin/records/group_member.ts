@@ -80,10 +80,15 @@ export class GroupMember {
     const heart = (this.#heart = this.#cluster.fork());
     const cancel = (): void => heart[Symbol.dispose]();
     signal.addEventListener('abort', cancel);
+    const attempt = (nodeId: number) => this.#joinOnce(heart, nodeId);
     let partitions: TopicPartition[] | null = null;
     try {
       while (partitions === null && !signal.aborted) {
-        partitions = await this.#atCoordinator(heart, (nodeId) => this.#joinOnce(heart, nodeId));
+        // A rebalance can take minutes, so the patience begins only with the first failure.
+        partitions = await this.#atCoordinator(heart, attempt, 0).catch((error: unknown) => {
+          if (!(error instanceof AdminError) || error.kind !== 'unavailable') throw error;
+          return this.#atCoordinator(heart, attempt);
+        });
       }
     } catch (error) {
       if (!signal.aborted) throw error;
@@ -344,8 +349,12 @@ export class GroupMember {
     );
   }
 
-  #atCoordinator<Result>(cluster: ClusterClient, work: (nodeId: number) => Promise<Result>): Promise<Result> {
-    return cluster.retrying(async () => work(await findCoordinator(cluster, 'group', this.#groupId)), this.#patienceMs);
+  #atCoordinator<Result>(
+    cluster: ClusterClient,
+    work: (nodeId: number) => Promise<Result>,
+    patienceMs = this.#patienceMs,
+  ): Promise<Result> {
+    return cluster.retrying(async () => work(await findCoordinator(cluster, 'group', this.#groupId)), patienceMs);
   }
 
   /** Returns false if a response tells the member to join again, and throws any other error. */

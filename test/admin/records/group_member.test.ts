@@ -223,3 +223,16 @@ test('a leader assigns the partitions that its coordinator knows, whatever anoth
     deepEqual(assignment?.partitions.length, 2);
   }
 });
+
+test('the wait for a rebalance does not use up the patience for a coordinator that moves', async () => {
+  for (const backAtMs of [5500, Infinity]) {
+    let nowMs = 0;
+    const cluster = clusterWith(() => {
+      nowMs = Math.max(5000, nowMs + 100);
+      return { errorCode: nowMs < backAtMs ? ErrorCode.NOT_COORDINATOR : ErrorCode.GROUP_MAX_SIZE_REACHED };
+    });
+    Object.assign(cluster.options, { requestTimeoutMs: Infinity, clock: { monotonicMs: () => nowMs } });
+    const joining = new GroupMember(cluster, 'g', [], 2000).join(new AbortController().signal);
+    await rejects(joining, backAtMs === Infinity ? /NOT_COORDINATOR/ : /GROUP_MAX_SIZE_REACHED/);
+  }
+});
