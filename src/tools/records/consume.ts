@@ -1,18 +1,11 @@
 import { once } from 'node:events';
 import { AdminError, orFailure } from '../../admin/admin_error.ts';
-import { agreedTopics } from '../../admin/agreed_topics.ts';
+import { agreedTopics, furtherPartitionsIn } from '../../admin/agreed_topics.ts';
 import type { ClusterClient } from '../../admin/cluster_client.ts';
 import { topicConfigs } from '../../admin/configs.ts';
 import { findCoordinator } from '../../admin/coordinators.ts';
 import { findCuts } from '../../admin/offset_epochs.ts';
-import {
-  checkAgreesOnIds,
-  checkSameTopics,
-  chosenOf,
-  hasId,
-  partitionName,
-  type TopicMetadata,
-} from '../../admin/partitions.ts';
+import { checkSameTopics, chosenOf, partitionName, type TopicMetadata } from '../../admin/partitions.ts';
 import { cutWarning, type ReadPosition } from '../../admin/read_position.ts';
 import type { ReadRange } from '../../admin/records/fetched_records.ts';
 import { GroupMember, type Assignment } from '../../admin/records/group_member.ts';
@@ -193,11 +186,11 @@ async function checkCoordinator({ cluster, topics, signal }: Reading, groupId: s
   if (signal.aborted) return;
   // The coordinator would never agree on a topic that was deleted meanwhile.
   await checkSameTopics(cluster, topics);
-  const known = await checkAgreesOnIds(cluster, await findCoordinator(cluster, 'group', groupId), [...topics]);
-  const sizes = new Map(topics.map(({ name, partitions }) => [name, partitions.length]));
-  const grown = known.filter(hasId).find(({ name, partitions }) => partitions.length < sizes.get(name!)!);
-  if (grown === undefined) return;
-  throw new AdminError('unavailable', `topic ${grown.name} has new partitions, and not all brokers know that yet`);
+  const byName = new Map(topics.map((topic) => [topic.name, topic]));
+  const known = await cluster.metadataAt(await findCoordinator(cluster, 'group', groupId), [...byName.keys()]);
+  const old = known.topics.find((own) => furtherPartitionsIn(byName.get(own.name!)!, own) !== null);
+  if (old === undefined) return;
+  throw new AdminError('unavailable', `not all brokers know the latest change of topic ${old.name} or of its ACLs yet`);
 }
 
 /** Returns false if the member must join again before it can read. */

@@ -37,8 +37,9 @@ test('joins no group whose coordinator lacks a topic or a partition', async () =
   const partitions = [0, 1].map((partitionIndex) => ({ partitionIndex, replicaNodes: [], isrNodes: [] }));
   const topic = { name: 't', errorCode: 0, topicId: 'id', partitions };
   const cases = [
-    [{ errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, topicId: ZERO_UUID }, /was created or deleted/],
-    [{ partitions: [{}] }, /has new partitions/],
+    [{ errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, topicId: ZERO_UUID }, /latest change of topic t /],
+    [{ errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, topicId: ZERO_UUID }, /or of its ACLs/],
+    [{ partitions: [{}] }, /latest change of topic t /],
     [{ partitions: [{}, {}, {}] }, /has joined/],
   ] as const;
   for (const [atCoordinator, outcome] of cases) {
