@@ -20,6 +20,11 @@ export function stateWarnings({ state, coordinator }: ListedGroup): string[] {
   ];
 }
 
+/** Whether the broker has refused the description, which has an epoch for every type but classic. */
+export function areMembersWithheld({ type, epoch }: Pick<GroupDetail, 'type' | 'epoch'>): boolean {
+  return type !== 'classic' && epoch === null;
+}
+
 export function hasItsTarget(member: GroupMember): boolean {
   return assignmentText(member) === targetText(member);
 }

@@ -1,5 +1,12 @@
 import type { DescribedGroup } from '../../admin/group_members.ts';
-import { assignmentText, hasItsTarget, progressOf, subscribedTo, targetText } from '../../admin/member_words.ts';
+import {
+  areMembersWithheld,
+  assignmentText,
+  hasItsTarget,
+  progressOf,
+  subscribedTo,
+  targetText,
+} from '../../admin/member_words.ts';
 import type { GroupDetail, GroupMember, PartitionLag, Subtopology } from '../../admin/shapes/groups.ts';
 import { durationText } from '../../base/figures.ts';
 import { details, listing, type Column } from '../common/listing.ts';
@@ -59,11 +66,6 @@ export function membersText(group: DescribedGroup): string {
     ? `The broker does not show the members while the ${type} protocol is turned off.`
     : 'The group has no members.';
   return listing(members, columns, none);
-}
-
-/** Whether the broker has refused the description, which has an epoch for every type but classic. */
-export function areMembersWithheld({ type, epoch }: DescribedGroup): boolean {
-  return type !== 'classic' && epoch === null;
 }
 
 function behindText(seconds: number | null): string {

@@ -4,6 +4,7 @@ import { distinctNodes } from '../../admin/brokers.ts';
 import type { ClusterClient } from '../../admin/cluster_client.ts';
 import { listGroups } from '../../admin/groups.ts';
 import { GroupSurvey, totalLag } from '../../admin/lag/group_survey.ts';
+import { areMembersWithheld } from '../../admin/member_words.ts';
 import { existingTopics, partitionName } from '../../admin/partitions.ts';
 import type { Page } from '../../admin/shapes/common.ts';
 import type { GroupDetail } from '../../admin/shapes/groups.ts';
@@ -13,7 +14,7 @@ import { withCluster, type Report } from '../common/cluster_command.ts';
 import type { CommandContext } from '../common/entry.ts';
 import { listing, partial, type Column } from '../common/listing.ts';
 import { watch } from '../common/watch.ts';
-import { areMembersWithheld, LAG_COLUMNS, NO_GROUPS, NO_OFFSETS, PARTITION_COLUMNS } from './group_text.ts';
+import { LAG_COLUMNS, NO_GROUPS, NO_OFFSETS, PARTITION_COLUMNS } from './group_text.ts';
 
 interface LagOptions extends ParsedClientOptions {
   readonly topic?: string;

@@ -3,6 +3,7 @@ import { Kafka, logLevel } from 'kafkajs';
 import { deepEqual, doesNotMatch, equal, match } from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, afterEach, before, describe, test } from 'node:test';
+import { withoutMembers } from '../../../src/admin/group_members.ts';
 import type { Cluster } from '../../../src/index.ts';
 import { fileOf, millrace, scratchDirectory } from '../../cli/run_command.ts';
 import { buildIfOutdated, currentExports } from '../../project/built_program.ts';
@@ -420,6 +421,13 @@ describe('the console of a cluster', { skip }, () => {
     await ui.press('Send');
     await ui.see('504. Check whether the request took effect');
     await ui.page.keyboard.press('Escape');
+  });
+
+  test('a group whose members are withheld is not shown as empty', async () => {
+    const group = withoutMembers({ id: 'off', state: 'Stable', type: 'consumer', protocolType: '', coordinator: 1 });
+    const json = { ...group, partitions: [], lagRecords: null, lagSeconds: null, missing: [] };
+    await ui.page.route(/\/v1\/group\?id=off/, (route) => route.fulfill({ json }));
+    await ui.visit('group?id=off&tab=members', 'The consumer protocol is turned off');
   });
 
   test('a dialog opens at once after another has closed', async () => {

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 
-import { stateWarnings } from '../../../admin/member_words.ts';
+import { areMembersWithheld, stateWarnings } from '../../../admin/member_words.ts';
 import type { GroupConfigs, GroupDetail, PartitionLag, Subtopology } from '../../../admin/shapes/groups.ts';
 import type { LagTrend } from '../../../admin/shapes/live.ts';
 import { Change } from '../../parts/change.tsx';
@@ -43,7 +43,7 @@ export function Group(): VNode {
               of={{
                 State: <GroupState state={group.state} />,
                 Type: group.type,
-                Members: count(group.members.length),
+                Members: areMembersWithheld(group) ? UNKNOWN : count(group.members.length),
                 Lag: count(group.lagRecords),
                 'Time behind': seconds(group.lagSeconds),
                 Coordinator: <BrokerLink id={group.coordinator} />,

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 
-import { hasItsTarget, progressOf, subscribedTo } from '../../../admin/member_words.ts';
+import { areMembersWithheld, hasItsTarget, progressOf, subscribedTo } from '../../../admin/member_words.ts';
 import type { GroupDetail, GroupMember, Tasks } from '../../../admin/shapes/groups.ts';
 import { Command } from '../../parts/command.tsx';
 import { Badge, Empty } from '../../parts/layout.tsx';
@@ -9,6 +9,9 @@ import { digits, Name, PartitionLinks, UNKNOWN } from '../../parts/text.tsx';
 
 export function Members(group: GroupDetail): VNode {
   const { id, type, members, partitions } = group;
+  if (areMembersWithheld(group) && group.state !== 'Empty') {
+    return <Empty title="The broker does not show the members">The {type} protocol is turned off.</Empty>;
+  }
   const empty =
     type === 'streams' ? (
       <Empty title="No members">Start an instance of the application.</Empty>
