@@ -1,4 +1,4 @@
-import { hasLostCharacters } from '../config/value.ts';
+import { passwordMistake } from '../config/slips.ts';
 import { createDigests } from '../platform/digests.ts';
 import { createEntropy } from '../platform/entropy.ts';
 import { ErrorCode } from '../protocol/errors.ts';
@@ -50,8 +50,8 @@ export async function setPassword(
   password: string,
   { mustExist = false, mustBeNew = false }: UserConditions = {},
 ): Promise<ScramUser> {
-  if (password === '') throw new AdminError('invalid', 'the password must not be empty');
-  if (hasLostCharacters(password)) throw new AdminError('invalid', 'the password must be entered in UTF-8');
+  const mistake = passwordMistake(password);
+  if (mistake !== null) throw new AdminError('invalid', `the password ${mistake}`);
   const bytes = new TextEncoder().encode(withinLimit(password, 'the password'));
   const before = await (mustExist ? existingUser(cluster, name) : findUser(cluster, name));
   if (mustBeNew && before !== null) throw userExists(name);

@@ -1,5 +1,6 @@
 import type { ConfigEntry } from './origin.ts';
 import { shownText, type ConfigFindings } from './problems.ts';
+import { hasLostCharacters } from './value.ts';
 
 /**
  * Slips are what people write in a value because a shell would understand it: quotes, a comment at the end of the line, `~`
@@ -59,6 +60,13 @@ export function slipsOf({ name, text, isSecret }: ConfigEntry, { isRefused, hasR
 /** Whether a text is nothing but `${…}`. A real password can contain these characters, but is hardly made like that. */
 export function isPlaceholder(text: string): boolean {
   return /^\$\{[^}]+\}$/.test(text);
+}
+
+/** Completes the sentence "the password …" if it is not what its owner meant. Otherwise returns null. */
+export function passwordMistake(password: string): string | null {
+  if (password === '') return 'must not be empty';
+  if (hasLostCharacters(password)) return 'must be entered in UTF-8';
+  return isPlaceholder(password) ? 'is a ${…} that nothing has replaced, so anybody could log in' : null;
 }
 
 /** Whether a secret is `$NAME` or `$(NAME)`. It may be meant that way, so callers only warn. */

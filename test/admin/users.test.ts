@@ -7,6 +7,10 @@ test('a password that was typed in another encoding is not stored', async () => 
   await rejects(setPassword(null as never, 'alice', Buffer.from('äöü', 'latin1').toString()), /UTF-8/);
 });
 
+test('a placeholder is not stored as a password', async () => {
+  await rejects(setPassword(null as never, 'alice', '${PASSWORD}'), /nothing has replaced/);
+});
+
 test('a new password does not bring back a deleted user', async () => {
   const cluster = { askAny: () => ({ errorCode: 0, results: [] }) };
   await rejects(setPassword(cluster as never, 'alice', 'secret', { mustExist: true }), /alice does not exist/);

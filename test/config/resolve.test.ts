@@ -485,8 +485,9 @@ test('a backslash that the image takes out of a mapping rule is warned of', () =
     const environment = { MILLRACE_IMAGE_ROOT: root, KAFKA_SSL_PRINCIPAL_MAPPING_RULES: `RULE:CN=${escape}?(.*)/$1/` };
     return resolveFile('listeners=PLAINTEXT://localhost:9092', { environment }).warnings.join();
   };
-  for (const escape of ['\\s', '\\h', '\\*'])
+  for (const escape of ['\\s', '\\h', '\\*']) {
     match(warningsOf(escape, '/'), /_RULES has \\., which loses its backslash/);
+  }
   equal(warningsOf('\\\\s', '/'), '');
   equal(warningsOf('\\s', ''), '');
 });

@@ -1,6 +1,7 @@
 import { readdirSync } from 'node:fs';
 import { visibleText } from '../../base/visible_text.ts';
 import { addressText } from '../../config/address.ts';
+import { passwordMistake } from '../../config/slips.ts';
 import { createDigests } from '../../platform/digests.ts';
 import { createEntropy } from '../../platform/entropy.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
@@ -60,6 +61,8 @@ export function readPasswords(directory: string): Passwords | string {
     if (typeof file === 'string') return file;
     const password = file.text.replace(/\r?\n$/, '');
     if (!/^[^\r\n]+$/.test(password)) return `${file.path} must contain a password, on one line`;
+    const mistake = passwordMistake(password);
+    if (mistake !== null) return `The password in ${file.path} ${mistake}`;
     passwords.set(name, password);
   }
   return passwords.size > 0 ? passwords : `${directory} has no files. Each user needs one, with its password.`;

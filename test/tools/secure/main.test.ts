@@ -92,4 +92,8 @@ test('passwords are read as a Secret is mounted, and only if all are usable', ()
     writeFileSync(join(directory, 'bob'), text);
     match(problem(directory), /bob must contain a password, on one line/);
   }
+  writeFileSync(join(directory, 'bob'), '${PASSWORD}\n');
+  match(problem(directory), /bob is a .* that nothing has replaced/);
+  writeFileSync(join(directory, 'bob'), 'p\ufffdssword');
+  match(problem(directory), /bob must be entered in UTF-8/);
 });
