@@ -29,7 +29,10 @@ export async function makeContact(cluster: ClusterClient): Promise<MetadataRespo
   }
   return cluster.metadata([]).catch(async (error: AdminError) => {
     const advice = await missingLogin(cluster, nodeId, error);
-    throw advice === null ? error : new AdminError('denied', `${server} needs a login. ${advice}`);
+    if (advice !== null) throw new AdminError('denied', `${server} needs a login. ${advice}`);
+    if (!error.message.endsWith(CLOSED.bareReason)) throw error;
+    // The broker may have just stopped. Then another one gets this request.
+    return cluster.metadata([]);
   });
 }
 
