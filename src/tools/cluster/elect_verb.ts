@@ -20,7 +20,7 @@ export function addElect(noun: Command, context: CommandContext): void {
       withCluster(options, context, async (cluster, { confirm }) => {
         const election = { ...options, type: options.unclean ? 'unclean' : 'preferred' } as const;
         const partitions = await planElection(cluster, election);
-        const text = listing(partitions, COLUMNS, 'No partition needs an election.');
+        const text = listing(partitions, COLUMNS, 'No partition needs an election, of those that you may describe.');
         const isChange = !options.dryRun && partitions.length > 0;
         if (isChange && options.unclean) {
           await confirm('Records that the new leaders lack will be lost for good. Elect them?', text);

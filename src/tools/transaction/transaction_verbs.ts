@@ -20,7 +20,7 @@ export function addList(noun: Command, context: CommandContext): void {
     withCluster(options, context, async (cluster) => {
       const { items: all, missing } = await listTransactions(cluster);
       const items = all.filter(({ startedMs }) => !options.open || startedMs !== null);
-      const none = options.open ? 'No transaction is open.' : 'There is no transactional id that you may describe.';
+      const none = `There is no ${options.open ? 'open transaction' : 'transactional id'} that you may describe.`;
       const text = listing(items, COLUMNS, missing.length === 0 ? none : '');
       return { text, facts: { items, total: items.length, missing }, ...partial(missing) };
     }),

@@ -120,7 +120,7 @@ describe('ACLs, users and quotas', { timeout: 2 * hangLimitMs }, () => {
     for (const bits of [256, 512]) await logsIn(loginOf('ann', 'second', bits), false);
   });
 
-  test('the counts of a broker say that they may lack topics', async () => {
+  test('counts and empty lists say that ACLs may hide something', async () => {
     await admin.expect(`user create guest --password-file ${fileWith('word')}`);
     const guest = loginOf('guest', 'word');
     await logsIn(guest);
@@ -128,6 +128,7 @@ describe('ACLs, users and quotas', { timeout: 2 * hangLimitMs }, () => {
       await guest.expect(line, /only the topics that you may describe/);
       equal((await admin.run(line)).complained, '');
     }
+    for (const line of ['txn list --open', 'cluster elect']) await guest.expect(line, /that you may describe/);
     await admin.expect('user delete guest -y');
   });
 
