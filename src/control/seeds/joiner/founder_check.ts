@@ -1,8 +1,9 @@
 import { joiningClient } from '../../../client/node_clients.ts';
 import { isUnsecured } from '../../../client/peer_request.ts';
+import { PeerTimer } from '../../../client/peer_timer.ts';
 import { addressText, isSameAddress, type Address } from '../../../config/address.ts';
 import type { NodeConfig } from '../../../config/node_config.ts';
-import type { Timer } from '../../../port/clock.ts';
+import type { DescribeClusterResponse } from '../../../protocol/schema/60_describe_cluster.ts';
 import { openLinks } from '../../../security/links.ts';
 import { CALL_MS } from '../../../seeds/joiner/joiner_steps.ts';
 import { DESCRIBE_CLUSTER, OF_CONTROLLERS } from './foreign_cluster.ts';
@@ -23,39 +24,35 @@ export function checkFounder(
   clusterId: string,
   checked: (problem: string | null) => void,
 ): () => void {
-  const { clock } = ports;
   const { seeds, secure } = config.joining!;
   const listener = listenerForNodes(config);
   const peers = joiningClient(ports, { link: openLinks(ports, config, null).toControllers, requestTimeoutMs: CALL_MS });
-  let awaited = seeds.length;
-  let problem: string | null = null;
-  for (const [at, seed] of seeds.entries()) {
-    peers.setAddress(-1 - at, seed);
-    peers.send(-1 - at, DESCRIBE_CLUSTER, OF_CONTROLLERS, (outcome) => {
-      awaited--;
-      // At this node's own address, a proxy may accept the connection and close it.
-      const mustBeSecured = secure !== null && !isSameAddress(seed, listener.advertised ?? listener);
-      if ('failure' in outcome && mustBeSecured && isUnsecured(outcome)) problem ??= mayExist(clusterId, seed);
-      if ('failure' in outcome || outcome.response.clusterId !== clusterId) return;
-      // A controller that waits for its founder has the id too, but knows no leader and only itself.
-      const { controllerId, brokers } = outcome.response;
-      if (controllerId >= 0 || brokers.length > 1) problem ??= existsAlready(clusterId, seed);
-    });
-  }
-  let timer: Timer = clock.schedule(TICK_MS, tick);
-  function tick(): void {
-    peers.tick(clock.monotonicMs());
-    if (awaited > 0 && problem === null) {
-      timer = clock.schedule(TICK_MS, tick);
-    } else {
-      peers.close();
-      checked(problem);
-    }
-  }
-  return () => {
+  const timer = new PeerTimer(peers, ports.clock);
+  const close = (): void => {
     timer.cancel();
     peers.close();
   };
+  let awaited = seeds.length;
+  for (const [at, seed] of seeds.entries()) {
+    // At this node's own address, a proxy may accept the connection and close it.
+    const mustBeSecured = secure !== null && !isSameAddress(seed, listener.advertised ?? listener);
+    peers.setAddress(-1 - at, seed);
+    peers.send(-1 - at, DESCRIBE_CLUSTER, OF_CONTROLLERS, (outcome) => {
+      let problem: string | null = null;
+      if ('failure' in outcome && mustBeSecured && isUnsecured(outcome)) problem = mayExist(clusterId, seed);
+      if ('response' in outcome && isFounded(clusterId, outcome.response)) problem = existsAlready(clusterId, seed);
+      if (--awaited > 0 && problem === null) return;
+      close();
+      checked(problem);
+    });
+  }
+  timer.plan();
+  return close;
+}
+
+/** A controller that waits for its founder has the id too, but knows no leader and only itself. */
+function isFounded(wantedId: string, { clusterId, controllerId, brokers }: DescribeClusterResponse): boolean {
+  return clusterId === wantedId && (controllerId >= 0 || brokers.length > 1);
 }
 
 function mayExist(clusterId: string, seed: Address): string {
@@ -71,5 +68,3 @@ function existsAlready(clusterId: string, seed: Address): string {
     "If the node has partitions, run 'millrace quorum rejoin' on it. Otherwise start it with empty, unformatted log directories."
   );
 }
-
-const TICK_MS = 20;
