@@ -3,6 +3,7 @@ import type { Stalls } from '../base/stalls.ts';
 import { clientCall, type ClientIdentity } from '../calls/call_header.ts';
 import { Call } from '../calls/table.ts';
 import { CONTROL } from '../calls/thread_calls.ts';
+import { isActive } from '../metadata/cluster_image.ts';
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC, type CoordinatorTopic } from '../metadata/topic_image.ts';
 import { codecOf } from '../protocol/codec.ts';
 import { ErrorCode } from '../protocol/errors.ts';
@@ -13,12 +14,27 @@ import type { ApiHost } from './host.ts';
 /** A topic in a CreateTopics request. */
 export type NewTopic = Encodable<typeof createTopicsRequest>['topics'][number];
 
-/** Ends the stalls about topics of coordinators that could not be created, if they exist now. */
-export function clearCreationStalls(image: ApiHost['image'], stalls: Pick<Stalls, 'clear'>): void {
-  for (const [name, problem] of UNAVAILABLE) if (image.topicByName(name) !== undefined) stalls.clear(problem);
-  if (image.topicByName(TRANSACTIONS_TOPIC) === undefined) return;
-  stalls.clear(OLD_BROKERS);
-  stalls.clear(SILENT_BROKERS);
+/** Ends the stalls about topics of coordinators that could not be created. */
+export class CreationStalls {
+  readonly #stalls: Pick<Stalls, 'clear'>;
+  #activeBrokers = 0;
+
+  constructor(stalls: Pick<Stalls, 'clear'>) {
+    this.#stalls = stalls;
+  }
+
+  metadataChanged(image: ApiHost['image']): void {
+    const activeBrokers = [...image.cluster.brokers.values()].filter(isActive).length;
+    // Usually brokers were missing. If there are still too few, the next client that asks brings the stall back.
+    const hasGrown = activeBrokers > this.#activeBrokers;
+    this.#activeBrokers = activeBrokers;
+    for (const [name, problem] of UNAVAILABLE) {
+      if (hasGrown || image.topicByName(name) !== undefined) this.#stalls.clear(problem);
+    }
+    if (image.topicByName(TRANSACTIONS_TOPIC) === undefined) return;
+    this.#stalls.clear(OLD_BROKERS);
+    this.#stalls.clear(SILENT_BROKERS);
+  }
 }
 
 /**

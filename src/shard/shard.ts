@@ -4,7 +4,7 @@ import { CallDispatcher } from '../calls/call_dispatcher.ts';
 import type { ReceivedCall } from '../calls/call_header.ts';
 import { ProducerIds } from '../calls/producer_ids.ts';
 import { stallsExecutor } from '../calls/stall_description.ts';
-import { clearCreationStalls } from '../api/automatic_topics.ts';
+import { CreationStalls } from '../api/automatic_topics.ts';
 import {
   APPEND,
   LATE_OUTCOME,
@@ -69,6 +69,7 @@ import { buildTransactionLinks, type TransactionLinks } from './transactions/tra
 export class Shard implements ChannelHandler {
   readonly #ports: ShardPorts;
   readonly #stalls: Stalls;
+  readonly #creationStalls: CreationStalls;
   readonly #memory: ThreadMemory;
   readonly #published: PublishedOffset;
   readonly #metadata: MetadataFollower;
@@ -134,6 +135,7 @@ export class Shard implements ChannelHandler {
     const memory = new ThreadMemory(shared, threads);
     this.#ports = ports;
     this.#stalls = stalls;
+    this.#creationStalls = new CreationStalls(stalls);
     this.#memory = memory;
 
     const partitions = new FoundPartitions(new PartitionIndex(boot.partitionIndex), memory.columns);
@@ -389,7 +391,7 @@ export class Shard implements ChannelHandler {
     this.#links.metadataChanged();
     this.#addressQuotas.metadataChanged();
     if (quotas.version !== quotasVersion) this.#network.connections.endAllThrottles();
-    clearCreationStalls(this.#requests.image, this.#stalls);
+    this.#creationStalls.metadataChanged(this.#requests.image);
   }
 
   #listen(listener: number, port: number, correlation: number): void {

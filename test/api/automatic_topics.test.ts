@@ -1,6 +1,6 @@
 import { deepEqual } from 'node:assert/strict';
 import { test } from 'node:test';
-import { AutomaticTopics, clearCreationStalls, type NewTopic } from '../../src/api/automatic_topics.ts';
+import { AutomaticTopics, CreationStalls, type NewTopic } from '../../src/api/automatic_topics.ts';
 import type { ApiHost } from '../../src/api/host.ts';
 import { ByteReader, ByteWriter } from '../../src/base/bytes.ts';
 import { Stalls } from '../../src/base/stalls.ts';
@@ -100,6 +100,25 @@ test('while brokers must be upgraded for transactions, the status and the log na
   deepEqual(shown, [{ topic: '__transaction_state', why: 'brokers 2, 3' }]);
 });
 
+function imageWith(existing: string, areFenced: readonly boolean[] = []): ApiHost['image'] {
+  const brokers = new Map(areFenced.map((isFenced, id) => [id, { isFenced, isInControlledShutdown: false }]));
+  const topicByName = (name: string) => (name === existing ? {} : undefined);
+  return { topicByName, cluster: { brokers } } as unknown as ApiHost['image'];
+}
+
+test('the status stops blaming the configs when another broker is up, even if no client asks again', () => {
+  const cleared: string[] = [];
+  const stalls = new CreationStalls({ clear: (key) => void cleared.push(key.split(' are ')[0]!) });
+  const clearedWith = (...areFenced: boolean[]): string[] => {
+    stalls.metadataChanged(imageWith('other', areFenced));
+    return cleared.splice(0);
+  };
+  clearedWith(false);
+  deepEqual(clearedWith(false, true), []);
+  deepEqual(clearedWith(false, false), ['consumer groups', 'transactions']);
+  deepEqual(clearedWith(false, false), []);
+});
+
 test('the status stops saying that transactions wait for brokers as soon as their topic exists', () => {
   for (const errorCode of [ErrorCode.UNSUPPORTED_VERSION, ErrorCode.BROKER_NOT_AVAILABLE]) {
     const stalls = new Stalls({ warn: () => {} }, { monotonicMs: () => 0, schedule: () => ({ cancel: () => {} }) });
@@ -114,8 +133,7 @@ test('the status stops saying that transactions wait for brokers as soon as thei
     const topic = { name: '__transaction_state', numPartitions: 1, replicationFactor: 3, assignments: [], configs: [] };
     new AutomaticTopics().createForCoordinator(topic, host, () => {});
     const stallsWith = (existing: string): number => {
-      const image = { topicByName: (name: string) => (name === existing ? {} : undefined) };
-      clearCreationStalls(image as ApiHost['image'], stalls);
+      new CreationStalls(stalls).metadataChanged(imageWith(existing));
       return stalls.lasting.length;
     };
     deepEqual([stallsWith('__consumer_offsets'), stallsWith('__transaction_state')], [1, 0]);
