@@ -33,7 +33,7 @@ export type AskControl = <Request extends Fields, Response extends Fields>(
 
 export interface DecommissioningOptions {
   readonly config: NodeConfig;
-  readonly metadata: Pick<ClusterMetadata, 'image' | 'committedVoters'>;
+  readonly metadata: Pick<ClusterMetadata, 'image' | 'committedVoters' | 'leadership'>;
   readonly columns: PartitionColumns;
   readonly group: MembershipView;
   readonly ask: AskControl;
@@ -176,12 +176,22 @@ export class Decommissioning {
     const quorumsHave = countText(votes, 'quorum has', 'quorums have');
     const texts = [
       ...(partitionsLeft > 0 ? [`${countText(partitionsLeft, 'partition has', 'partitions have')} to move`] : []),
-      ...(votes > 0 ? [`${quorumsHave} to do without its vote, for which most other voters must run`] : []),
+      ...(votes > 0 ? [`${quorumsHave} to do without its vote, ${this.#voteCondition(nodeId)}`] : []),
       ...(this.#mayGetReplicas(nodeId) ? ['it still has to refuse new partitions'] : []),
       ...describeObstacles(nodeId, obstacles),
       ...(elections === null ? [] : [describeElections(elections)]),
     ];
     return texts.length === 0 ? null : texts.join('; ');
+  }
+
+  /** Says what the removal of a node's votes depends on. Only a member runs `VoterPromotion`. */
+  #voteCondition(nodeId: number): string {
+    const { metadata, group } = this.#options;
+    const voters = metadata.committedVoters ?? [];
+    const leader = voters.find(({ id }) => id === metadata.leadership.leaderId);
+    const isStranger = leader !== undefined && group.image.nodes.get(leader.id)?.directoryId !== leader.directoryId;
+    if (!isStranger || !voters.some(({ id }) => id === nodeId)) return 'for which most other voters must run';
+    return `but node ${leader.id} leads the metadata and is no member: run 'millrace cluster voters remove ${leader.id}'`;
   }
 
   /** Returns in how many quorums a node may have a vote. */

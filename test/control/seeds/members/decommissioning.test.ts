@@ -64,6 +64,7 @@ function leavingNode(leader = 2, replicas = [2]) {
     config: resolveNode(''),
     metadata: {
       image,
+      leadership: { leaderId: 5 } as never,
       get committedVoters() {
         return world.committedVoters as never;
       },
@@ -158,6 +159,19 @@ suite('a node that leaves', () => {
     register(3);
     decommissioning.begun(2, true);
     assert.match(decommissioning.describe(member(2))!, /the election for t-0 waits .* offline/);
+  });
+
+  test('names a leader of the metadata that is no member, and so removes no vote', () => {
+    const { group, world, decommissioning, step } = leavingNode();
+    const leftWith = (directoryId: Uuid): string => {
+      world.committedVoters = [2, 5].map((id) => ({ id, directoryId }));
+      step();
+      return decommissioning.describe(group.image.nodes.get(2)!)!;
+    };
+    assert.match(leftWith(directory(5)), /is no member: run 'millrace cluster voters remove 5'/);
+    apply(group.image, [metadataRecord(memberRecord, 0, member(5))]);
+    assert.match(leftWith(directory(5)), /most other voters must run/);
+    assert.match(leftWith(directory(6)), /is no member/);
   });
 
   test('is a stall when it comes no further for a minute', () => {
