@@ -183,7 +183,7 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
     });
     this.#member = member;
     const leadership = (): Leadership => member.leadership;
-    this.#place = new VoterPlace(ports.log, config, files.self);
+    this.#place = new VoterPlace(ports.log, this.#options.stalls, config, files.self);
     const { peers, driver } = member;
     const warn: Log['warn'] = (message, fields) => ports.log.warn(message, fields);
     this.#ownVoter = new OwnVoter({ clusterId, log: files, leadership, peers, driver, warn, excluded });

@@ -38,6 +38,7 @@ export class NodeHealth {
   #reportedPhase: NodePhase | null = null;
   #stalls = 0;
   #nextSurveyMs = 0;
+  #nextVoteCheckMs = 0;
   #isClosed = false;
 
   constructor(options: NodeHealthOptions) {
@@ -85,6 +86,10 @@ export class NodeHealth {
     this.events.tick();
     const { phase } = this.#own;
     this.#recovery.tick(nowMs, phase === 'recovering' ? this.#options.foundation.metadata.recovering.size : 0);
+    if (phase === 'running' && nowMs >= this.#nextVoteCheckMs) {
+      this.#nextVoteCheckMs = nowMs + VOTE_CHECK_MS;
+      this.#own.reportLostVote(nowMs);
+    }
     if (phase !== this.#reportedPhase) this.#report(nowMs);
     this.#watchdog.look(nowMs, true);
   }
@@ -123,4 +128,5 @@ export class NodeHealth {
 }
 
 const SURVEY_MS = 5000;
+const VOTE_CHECK_MS = 1000;
 const CLOSING: ReadonlySet<Phase> = new Set(['stopping', 'leaving', 'ended']);

@@ -105,6 +105,14 @@ export class OwnCondition {
     return '';
   }
 
+  /** Reports a lost vote among the members as a stall. Its node can look well in the status. */
+  reportLostVote(nowMs: number): void {
+    const { stalls } = this.#foundation;
+    const node = this.#isInQuorums(nowMs) ? this.#lostMemberVote(nowMs) : null;
+    if (node === null) stalls.clear(LOST_VOTE);
+    else stalls.report(LOST_VOTE, LOST_VOTE, { node });
+  }
+
   get #isBroker(): boolean {
     return this.#config.roles.includes('broker');
   }
@@ -276,3 +284,6 @@ const BROKER_STATES: Readonly<Record<NodePhase, number>> = {
   stopping: 7,
 };
 const PENDING_SHUTDOWN = 6;
+const LOST_VOTE =
+  'the vote of a node is missing among the members; start the node, or if its metadata disk is lost, remove it with ' +
+  'millrace leave --node ID';

@@ -1,3 +1,4 @@
+import type { Stalls } from '../../base/stalls.ts';
 import type { NodeConfig } from '../../config/node_config.ts';
 import { isSameReplica, type ReplicaKey } from '../../consensus/replica_key.ts';
 import type { Log } from '../../port/log.ts';
@@ -5,12 +6,14 @@ import type { Log } from '../../port/log.ts';
 /** Tells the administrator if this node has no vote although it should, or has one that it cannot use. */
 export class VoterPlace {
   readonly #log: Log;
+  readonly #stalls: Stalls;
   readonly #config: Pick<NodeConfig, 'roles' | 'quorum' | 'joining'>;
   readonly #self: ReplicaKey;
   #voters: readonly ReplicaKey[] | null = null;
 
-  constructor(log: Log, config: Pick<NodeConfig, 'roles' | 'quorum' | 'joining'>, self: ReplicaKey) {
+  constructor(log: Log, stalls: Stalls, config: Pick<NodeConfig, 'roles' | 'quorum' | 'joining'>, self: ReplicaKey) {
     this.#log = log;
+    this.#stalls = stalls;
     this.#config = config;
     this.#self = self;
   }
@@ -19,13 +22,14 @@ export class VoterPlace {
   check(voters: readonly ReplicaKey[]): void {
     if (voters === this.#voters) return;
     this.#voters = voters;
+    this.#stalls.clear(USELESS_VOTE);
     const { roles, quorum, joining } = this.#config;
     const known = voters.find(({ id }) => id === this.#self.id);
     const removal = `millrace cluster voters remove ${this.#self.id}`;
     const addition = `millrace cluster voters add ${this.#self.id} --listener NAME://HOST:PORT`;
     if (!roles.includes('controller')) {
       if (known === undefined) return;
-      this.#log.warn('this broker is a voter of the metadata quorum, but cannot vote, because it is no controller', {
+      this.#warn('this broker is a voter of the metadata quorum, but cannot vote, because it is no controller', {
         advice:
           joining === null
             ? `remove the vote with ${removal}`
@@ -40,9 +44,17 @@ export class VoterPlace {
         advice: `make it one with ${addition}`,
       });
     } else {
-      this.#log.warn('the vote of this controller belongs to another disk', {
+      this.#warn('the vote of this controller belongs to another disk', {
         advice: `if that disk is lost, use ${removal}, and then ${addition}`,
       });
     }
   }
+
+  /** The node follows the leader all the same, so without a stall the status would look healthy. */
+  #warn(message: string, fields: { readonly advice: string }): void {
+    this.#log.warn(message, fields);
+    this.#stalls.show(USELESS_VOTE, message, fields);
+  }
 }
+
+const USELESS_VOTE = 'useless vote';

@@ -1,5 +1,6 @@
 import { routeTo, routeToBroker, type NodeLinks, type Route } from '../../client/node_links.ts';
 import type { Address } from '../../config/address.ts';
+import { isActive, mayDestroyRecords } from '../../metadata/cluster_image.ts';
 import type { ClusterMetadata } from '../cluster_metadata.ts';
 
 /** A node that the status lists: a broker that is registered, a voter of the metadata quorum, or both. */
@@ -24,10 +25,9 @@ export function listNodes(
     const isController = voters.has(nodeId);
     const registered = controllers.get(nodeId)?.endpoints.find(({ name }) => name === links.toControllers.listener);
     const ofController = isController ? (metadata.addressOf(nodeId) ?? registered ?? null) : null;
-    const route =
-      ofController === null
-        ? routeToBroker(links, brokers.get(nodeId)?.endpoints ?? [])
-        : routeTo(links, ofController, true);
+    const toBroker = routeToBroker(links, brokers.get(nodeId)?.endpoints ?? []);
+    const isAtBroker = ofController === null || (toBroker !== null && isFormerController(metadata, nodeId));
+    const route = isAtBroker ? toBroker : routeTo(links, ofController, true);
     if (route === null) return [];
     return {
       nodeId,
@@ -37,6 +37,17 @@ export function listNodes(
       route,
     };
   });
+}
+
+/**
+ * Whether a voter now runs only as a broker, and will say that it cannot vote. This build registers both roles with one
+ * incarnation id, which Apache Kafka does not. In a static quorum, a broker may not know that it is a voter.
+ */
+function isFormerController({ image, kraftVersion }: ClusterMetadata, nodeId: number): boolean {
+  const broker = image.cluster.brokers.get(nodeId);
+  const controller = image.cluster.controllers.get(nodeId);
+  if (kraftVersion === 0 || controller === undefined || !isActive(broker) || mayDestroyRecords(broker)) return false;
+  return controller.incarnationId !== broker!.incarnationId;
 }
 
 /**

@@ -1,4 +1,4 @@
-import { equal, match } from 'node:assert/strict';
+import { deepEqual, equal, match } from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NodeConfig } from '../../../src/config/node_config.ts';
 import type { Foundation } from '../../../src/control/foundation.ts';
@@ -8,7 +8,7 @@ import { MemberState } from '../../../src/protocol/schema/millrace/20003_topolog
 const idsTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index + 1);
 
 /** Node 1 leads. By default the voters are 1 to 3, and node 4 is a controller without a vote. */
-function ailmentOf(
+function conditionOf(
   nodeId: number,
   votersTarget: number,
   {
@@ -16,14 +16,14 @@ function ailmentOf(
     members = 4,
     former = 0,
     seeds = 3,
-    nowMs = 0,
+    stalls = {},
     diskBusySinceMs = Infinity,
     directoryId = 'old',
     role = 'controller',
     memberVote = { id: 3, directoryId: 'old' },
     observers = [] as object[],
   } = {},
-): string {
+): OwnCondition {
   const files = {
     kraftVersion: 1,
     self: { id: nodeId, directoryId },
@@ -48,6 +48,7 @@ function ailmentOf(
       image: { cluster: { brokers: new Map([[nodeId, { isFenced: false }]]) } },
       recovering: new Set(),
     },
+    stalls,
     directories: {},
     membershipGroup: { member: { ...member, files: ofMembers }, image: { nodes, formerNodes: { size: former } } },
     memory: { ofControl: { logDirectories: { count: 0 } } },
@@ -61,7 +62,15 @@ function ailmentOf(
     } as unknown as NodeConfig,
     foundation as unknown as Foundation,
     { phase: () => 'ready', isDecommissioning: () => false },
-  ).ailment(nowMs);
+  );
+}
+
+function ailmentOf(
+  nodeId: number,
+  votersTarget: number,
+  options: Parameters<typeof conditionOf>[2] & { nowMs?: number } = {},
+): string {
+  return conditionOf(nodeId, votersTarget, options).ailment(options.nowMs ?? 0);
 }
 
 test('a restart waits for a vote only if the leader means to give it', () => {
@@ -94,6 +103,16 @@ test('a restart waits for a leader whose sync hangs', () => {
 
 test('a restart waits while a vote among the members belongs to a lost disk', () => {
   match(ailmentOf(2, 3, { memberVote: { id: 3, directoryId: 'lost' } }), /^misses the vote of node 3/);
+});
+
+test('a lost vote among the members is a stall, unless the node that sees it is out of touch', () => {
+  const seen: unknown[] = [];
+  const stalls = { report: (_: string, __: string, fields: object) => seen.push(fields), clear: () => seen.push(null) };
+  const condition = conditionOf(2, 3, { stalls, memberVote: { id: 3, directoryId: 'lost' } });
+  condition.reportLostVote(0);
+  condition.reportLostVote(4001);
+  conditionOf(2, 3, { stalls }).reportLostVote(0);
+  deepEqual(seen, [{ node: 3 }, null, null]);
 });
 
 test('a restart waits for a voter among the members that has no vote on the metadata, unless its disk follows', () => {

@@ -1,5 +1,6 @@
 import { deepEqual } from 'node:assert/strict';
 import { test } from 'node:test';
+import { Stalls } from '../../../src/base/stalls.ts';
 import type { NodeRole } from '../../../src/config/node_config.ts';
 import type { ReplicaKey } from '../../../src/consensus/replica_key.ts';
 import { VoterPlace } from '../../../src/control/quorum/voter_place.ts';
@@ -9,16 +10,33 @@ const OTHER = { id: 2, directoryId: 'directory-of-node-2AAA' };
 const SELF = { id: 1, directoryId: 'directory-of-node-1AAA' };
 const LOST = { id: 1, directoryId: 'a-lost-disk-of-1-AAAAA' };
 
-function told(role: NodeRole, voters: readonly ReplicaKey[], joinsItself = false): readonly string[] {
+function placeOf(role: NodeRole, joinsItself = false) {
   const lines: string[] = [];
   const note = (message: string, fields?: object): void => void lines.push(`${message}: ${JSON.stringify(fields)}`);
   const config = nodeConfig('node', roomySettings);
   const quorum = { ...config.quorum, joinsItself };
-  const place = new VoterPlace({ info: note, warn: note, error: note }, { roles: [role], quorum, joining: null }, SELF);
+  const log = { info: note, warn: note, error: note };
+  const stalls = new Stalls(log, { monotonicMs: () => 0, schedule: () => ({ cancel: () => {} }) });
+  return { place: new VoterPlace(log, stalls, { roles: [role], quorum, joining: null }, SELF), stalls, lines };
+}
+
+function told(role: NodeRole, voters: readonly ReplicaKey[], joinsItself = false): readonly string[] {
+  const { place, lines } = placeOf(role, joinsItself);
   place.check(voters);
   place.check(voters);
   return lines;
 }
+
+test('a vote that the node cannot use is a stall until it is removed', () => {
+  for (const role of ['broker', 'controller'] as const) {
+    const { place, stalls } = placeOf(role);
+    const stallsWith = (...voters: ReplicaKey[]): number => {
+      place.check(voters);
+      return stalls.lasting.length;
+    };
+    deepEqual([stallsWith(OTHER, LOST), stallsWith(OTHER)], [1, 0]);
+  }
+});
 
 test('a node says once how to correct its place among the voters', () => {
   deepEqual(told('controller', [OTHER, SELF]), []);
