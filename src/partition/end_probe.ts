@@ -9,6 +9,7 @@ export interface CheckedFollower {
   readonly lastFetchedEpoch: number;
   readonly highWatermark: number;
   readonly isElectable: boolean;
+  readonly deleteRetentionMs: number;
 }
 
 /**

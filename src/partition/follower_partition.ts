@@ -64,6 +64,8 @@ export class FollowerPartition {
   hasOlderLeader = false;
   /** True while the partition is being reassigned. Other replicas can be deleted as soon as this one is in sync. */
   isMoving = false;
+  /** The topic's `delete.retention.ms` at the last change of the partition. */
+  deleteRetentionMs = Infinity;
   failure: LogFailure | null = null;
   /** True if the follower is in the shard's list of partitions that must commit in this turn. */
   isTouched = false;
