@@ -61,7 +61,7 @@ function checkValuesOfOptions(program: Command, command: Command, report: Report
     const last = optionsIn(args[at]!, options).at(-1);
     if (!last?.option.required) continue;
     const { flag, option, rest } = last;
-    if (flag === option.short && /^=./.test(rest)) {
+    if (flag === option.short && rest.startsWith('=') && !EQUALS_AS_SEPARATOR.has(flag + rest)) {
       report(
         command,
         `the = after ${flag} counts as part of its value; write ${flag} VALUE or ${option.long}=VALUE`,
@@ -77,6 +77,9 @@ function checkValuesOfOptions(program: Command, command: Command, report: Report
     );
   }
 }
+
+/** Any other lone `=` is probably what an unset variable has left of `-g=$GROUP`. */
+const EQUALS_AS_SEPARATOR = new Set(['-K=', '-D=']);
 
 /** Returns the option with which a word begins. A long one need not be known, because it may belong to another tool. */
 function flagOf(word: string, known: readonly Option[]): string | undefined {

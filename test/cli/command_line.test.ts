@@ -220,6 +220,8 @@ test('an option does not take the next option for its value', async () => {
     ['consume -g -- t', /because -- follows/],
     ['quota list --user --bootstrap-controller=c:1', /because --bootstrap-controller follows/],
     ['consume t -eg=secret', /the = after -g counts as part of its value/],
+    ['consume t -g= -e', /the = after -g counts as part of its value/],
+    ['produce t -K= -D=', /host:port/],
     ['consume t -g ---', /host:port/],
     ['consume t -gbig -e', /host:port/],
     ['acl list --delegation-token -tAj17HxjTtKAZwcJFADyA', /host:port/],
