@@ -310,12 +310,13 @@ export class StreamsGroups {
     if (group.metadata.epoch > group.targetMetadata.assignmentEpoch) {
       statuses.push(this.#isDelayed(group) ? WAITS_FOR_MEMBERS : WAITS_FOR_TARGET);
     }
-    if (layout.problem !== null) statuses.push(this.#pursueTopics(group.id, client, layout.problem, layout));
+    // This must precede INCORRECTLY_PARTITIONED_TOPICS, at which Kafka Streams throws and reads no further status.
     if (group.shutdownBy !== null) {
       statuses.push(
         status('SHUTDOWN_APPLICATION', `Member ${group.shutdownBy} has asked the whole application to stop.`),
       );
     }
+    if (layout.problem !== null) statuses.push(this.#pursueTopics(group.id, client, layout.problem, layout));
     const lacking = settings.rackAwareTags.filter((tag) => !clientTags.some(({ key }) => key === tag));
     if (lacking.length > 0 && client.apiVersion >= TAGS_STATUS_FROM) {
       const keys = someOf(lacking.map((tag) => `client.tag.${tag}`));

@@ -350,6 +350,14 @@ describe('what the members of a streams group tell each other', () => {
     assert.deepEqual([app.join('d').statuses(), warningsOf(app).length], [[], 1]);
   });
 
+  test('a request to shut down comes before a problem with the topics', () => {
+    const app = new Application();
+    const [a, b] = twoThreads(app);
+    app.machine.deleteTopics(TOPIC);
+    a.beat({ shutdownApplication: true });
+    assert.deepEqual(b.statuses(), [StatusCode.SHUTDOWN_APPLICATION, StatusCode.MISSING_SOURCE_TOPICS]);
+  });
+
   test('static members can start again after all have shut down', () => {
     const app = new Application();
     const [a, b] = twoThreads(app, { instanceId: 'one' }, { instanceId: 'two' });
