@@ -50,6 +50,7 @@ export async function noteEnds(
 /**
  * Returns the ranges that begin at `offsets`. Rejects if one of those lies beyond its partition.
  *
+ * @param starts the start of each log
  * @param until the ranges end before the first of these positions, and never if there is none
  * @param adviceFor says what to do about an offset beyond its partition
  */
@@ -57,13 +58,13 @@ export async function rangesOf(
   cluster: ClusterClient,
   partitions: readonly TopicPartition[],
   offsets: readonly number[],
+  starts: readonly number[],
   until: readonly Position[],
   options: ReaderOptions,
   adviceFor?: (partition: TopicPartition) => string,
 ): Promise<ReadRange[]> {
   // A broker without controllers may refuse to state the end of a changelog, which a reader from the start does not need.
-  const starts = until.includes('end') ? null : await offsetsAt(cluster, partitions, 'earliest');
-  const needsEnds = starts === null || offsets.some((offset, at) => offset > starts[at]!);
+  const needsEnds = until.includes('end') || offsets.some((offset, at) => offset > starts[at]!);
   const ends = needsEnds ? await offsetsAt(cluster, partitions, 'latest') : partitions.map(() => Infinity);
   const limits = await Promise.all(until.map((position) => offsetsOf(cluster, partitions, position, options)));
   const stableEnds = limits[until.indexOf('end')];

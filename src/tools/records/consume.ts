@@ -13,7 +13,13 @@ import {
   partitionsOf,
   type TopicMetadata,
 } from '../../admin/partitions.ts';
-import { COMMITTED_START, cutWarning, deletionWarning, type ReadPosition } from '../../admin/read_position.ts';
+import {
+  COMMITTED_START,
+  cutWarning,
+  deletionWarning,
+  enterEpoch,
+  type ReadPosition,
+} from '../../admin/read_position.ts';
 import type { ReadRange } from '../../admin/records/fetched_records.ts';
 import { GroupMember, type Assignment } from '../../admin/records/group_member.ts';
 import { noteEnds, offsetsOf, rangesOf, withEpochs, type Position } from '../../admin/records/read_ranges.ts';
@@ -224,8 +230,10 @@ async function readAssignment(
   // After that signal there may be no ranges, and `Assigned` would claim that the start is committed.
   if (ranges.length < partitions.length) return true;
   const fresh = ranges.filter((_, at) => committed[at] === null);
+  // No record may follow a cut. The old commit would then stay, and other clients would skip the records up to it.
+  const cut = ranges.filter(({ offset }, at) => offset < (committed[at]?.offset ?? 0));
   // Each commit also stores the first partition count, which a reset or another client may have erased.
-  for (const range of reading.from === 'start' ? fresh : ranges) member.mark(range);
+  for (const range of reading.from === 'start' ? [...fresh, ...cut] : ranges) member.mark(range);
   // Without this commit, a run after a crash would apply `--from` again, and skip the records in between.
   if (reading.from !== 'start' && !(await member.commitStart())) return false;
   reading.tell(
@@ -238,29 +246,13 @@ async function readAssignment(
   return true;
 }
 
-/**
- * Returns the committed positions, or else the fallbacks. `COMMITTED_START` and fallbacks below the start of the log become that
- * start, because a commit below it could make other clients jump to the end.
- */
-async function withLogStarts(
-  reading: Reading,
-  partitions: readonly TopicPartition[],
-  committed: readonly (ReadPosition | null)[],
-  fallbacks: readonly (ReadPosition | null)[],
-): Promise<readonly (ReadPosition | null)[]> {
-  const { cluster, signal, patienceMs, warn } = reading;
-  const positions = fallbacks.map((fallback, at) => committed[at] ?? fallback);
-  const mayMove = positions.map((one, at) => one !== null && (!committed[at] || one.offset === COMMITTED_START));
-  if (!mayMove.includes(true)) return positions;
-  return cluster.retrying(async () => {
-    if (signal.aborted) return positions;
-    const starts = await offsetsOf(cluster, partitions, 'start', reading);
-    return positions.map((one, at) => {
-      if (one === null || !mayMove[at] || one.offset >= starts[at]!) return one;
-      if (!committed[at]) warn?.(deletionWarning(partitionName(partitions[at]!), one.offset, starts[at]!));
-      return { offset: starts[at]! };
-    });
-  }, patienceMs);
+/** Moves a position forward to the start of its log, because a commit below that could make other clients jump to the end. */
+function withinLog({ warn }: Reading, partition: TopicPartition, position: ReadPosition, start: number): ReadPosition {
+  if (position.offset >= start) return position;
+  warn?.(deletionWarning(partitionName(partition), position.offset, start));
+  const moved = { ...position };
+  enterEpoch(moved, -1);
+  return { ...moved, offset: start };
 }
 
 /** Moves positions back to where their logs were cut. A fetch tells that too, but none is sent from the end or beyond it. */
@@ -272,7 +264,7 @@ async function backToCuts(
   const commits = positions.map((one, at) => ({
     ...partitions[at]!,
     committed: one?.offset ?? 0,
-    leaderEpoch: one?.lastEpoch ?? -1,
+    leaderEpoch: one?.offset === COMMITTED_START ? -1 : (one?.lastEpoch ?? -1),
     trail: one?.trail ?? [],
   }));
   const cuts = await cluster.retrying(() => findCuts(cluster, signal.aborted ? [] : commits), patienceMs);
@@ -293,19 +285,23 @@ async function findRanges(
   const topics = reading.topics.filter(({ name }) => names.has(name));
   const fresh = partitions.filter((_, at) => !committed[at]);
   if (from === 'end') await cluster.retrying(() => noteEnds(cluster, fresh, firstEnds, reading), patienceMs);
-  const fallbacks = partitions.map((one) =>
-    member?.isAdded(one) ? { offset: 0 } : (firstEnds.get(partitionName(one)) ?? null),
+  const known = partitions.map(
+    (one, at) => committed[at] ?? (member?.isAdded(one) ? { offset: 0 } : (firstEnds.get(partitionName(one)) ?? null)),
   );
-  const positions = await backToCuts(
-    reading,
-    partitions,
-    await withLogStarts(reading, partitions, committed, fallbacks),
-  );
+  let positions = await backToCuts(reading, partitions, known);
   return cluster.retrying(async () => {
     if (signal.aborted) return [];
-    const starts = positions.includes(null) ? await offsetsOf(cluster, partitions, from, reading) : [];
-    const offsets = positions.map((position, at) => position?.offset ?? starts[at]!);
-    const ranges = await rangesOf(cluster, partitions, offsets, until, reading, adviceFor);
+    const starts = await offsetsOf(cluster, partitions, 'start', reading);
+    // A further attempt begins with these positions, so that it repeats no warning.
+    positions = positions.map((one, at) => {
+      if (one?.offset === COMMITTED_START) return { offset: starts[at]! };
+      // The reader moves an unchanged commit past deleted records, and has the new position committed.
+      return one === null || one === committed[at] ? one : withinLog(reading, partitions[at]!, one, starts[at]!);
+    });
+    const needsLookup = from !== 'start' && positions.includes(null);
+    const fallbacks = needsLookup ? await offsetsOf(cluster, partitions, from, reading) : starts;
+    const offsets = positions.map((position, at) => position?.offset ?? fallbacks[at]!);
+    const ranges = await rangesOf(cluster, partitions, offsets, starts, until, reading, adviceFor);
     await checkSameTopics(cluster, topics);
     return withEpochs(
       cluster,

@@ -8,7 +8,7 @@ test('an open transaction causes a warning if it ends a range before its other l
   const cluster = clusterWith((_, isolationLevel) => (isolationLevel === 1 ? 5 : 9));
   const warns = async (...until: Position[]): Promise<boolean> => {
     let hasWarned = false;
-    await rangesOf(cluster, [{ topic: 't', partition: 0 }], [0], until, { warn: () => (hasWarned = true) });
+    await rangesOf(cluster, [{ topic: 't', partition: 0 }], [0], [0], until, { warn: () => (hasWarned = true) });
     return hasWarned;
   };
   equal(await warns('end'), true);
@@ -19,15 +19,14 @@ test('an open transaction causes a warning if it ends a range before its other l
 
 test('a range from the start needs no end of its partition, but a later one is checked against it', async () => {
   let asksForEnd = 0;
-  const cluster = clusterWith((timestamp) => {
-    if (timestamp === -2n) return 3;
+  const cluster = clusterWith(() => {
     asksForEnd++;
     return 9;
   });
   const partition = { topic: 't', partition: 0 };
-  deepEqual(await rangesOf(cluster, [partition], [3], [], {}), [{ ...partition, offset: 3, endOffset: Infinity }]);
+  deepEqual(await rangesOf(cluster, [partition], [3], [3], [], {}), [{ ...partition, offset: 3, endOffset: Infinity }]);
   equal(asksForEnd, 0);
-  await rejects(rangesOf(cluster, [partition], [10], [], {}), /ends at offset 9/);
+  await rejects(rangesOf(cluster, [partition], [10], [3], [], {}), /ends at offset 9/);
 });
 
 function clusterWith(offsetAt: (timestamp: bigint, isolationLevel: number) => number): ClusterClient {
