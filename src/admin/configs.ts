@@ -101,7 +101,7 @@ export async function alterConfigs(
   const teller = isDefault ? { nodeId: (await cluster.metadata([])).brokers[0]?.nodeId ?? null } : owner;
   const before = await orFailure(describeConfigs(cluster, teller));
   const ineffective = isDefault
-    ? await overrideWarnings(cluster, [...set, ...unset])
+    ? await overrideWarnings(cluster, set, unset)
     : await kafkaTlsWarnings(cluster, owner, set);
   const topic = 'topic' in owner ? checkedName(owner.topic) : null;
   const dangers = isDefault || topic !== null ? await configDangers(cluster, topic, change) : [];
@@ -125,8 +125,24 @@ export async function alterConfigs(
   // Other brokers than the one that was asked can have other listeners.
   const listeners = isDefault ? null : before.find(({ name }) => name === 'listeners')?.value;
   if (listeners) warnings.push(...listenerWarnings(set, listeners));
+  if (!isDefault) warnings.push(...unsetWarnings(owner, unset, before));
   if ('nodeId' in owner) warnings.push(...prefixWarnings([...set, ...unset], before));
   return { set, unset, dryRun, warnings: [...dangers, ...warnings, ...ineffective] };
+}
+
+/** Warns of inherited values. Brokers accept their removal and keep them, so a short retention would go on deleting records. */
+function unsetWarnings(owner: ConfigOwner, unset: readonly string[], present: readonly ConfigEntry[]): string[] {
+  const origins: Partial<Record<ConfigEntry['source'], string>> = {
+    static: "the broker's start file",
+    cluster: 'the defaults of all brokers',
+    ...(!('nodeId' in owner) && { broker: 'a config of the broker' }),
+  };
+  return present
+    .filter(({ name, source }) => source in origins && unset.includes(name))
+    .map(
+      ({ name, source }) =>
+        `${name} stays as it is, because it comes from ${origins[source]}; set another value instead`,
+    );
 }
 
 /** Warns of listeners that have their own value of a changed TLS config. One with its own trust store would keep its clients. */
@@ -157,10 +173,17 @@ async function kafkaTlsWarnings(
 }
 
 /** Warns of running brokers that ignore a new default. One with a shorter retention would go on deleting records. */
-async function overrideWarnings(cluster: ClusterClient, names: readonly string[]): Promise<string[]> {
+async function overrideWarnings(
+  cluster: ClusterClient,
+  set: readonly string[],
+  unset: readonly string[],
+): Promise<string[]> {
   const ofBroker = async (nodeId: number): Promise<string[]> =>
     (await describeConfigs(cluster, { nodeId }))
-      .filter(({ name, source }) => source === 'broker' && names.includes(name))
+      .filter(
+        ({ name, source }) =>
+          (source === 'broker' && set.includes(name)) || (OF_ONE_BROKER.has(source) && unset.includes(name)),
+      )
       .map(({ name }) => `broker ${nodeId} keeps its own ${name}, which overrides the default`);
   const gathered = await orFailure(gatherFromBrokers(cluster, ofBroker));
   return gathered instanceof AdminError ? [] : gathered.answers.flat();
@@ -259,6 +282,7 @@ function entriesOf({ configs }: DescribeConfigsResponse['results'][number]): Con
 const DESCRIBE = { request: describeConfigsRequest, response: describeConfigsResponse };
 const ALTER = { request: incrementalAlterConfigsRequest, response: incrementalAlterConfigsResponse };
 const SOURCES = ['unknown', 'topic', 'broker', 'cluster', 'static', 'default', 'unknown', 'unknown', 'group'] as const;
+const OF_ONE_BROKER = new Set<ConfigEntry['source']>(['broker', 'static']);
 const INVISIBLE: readonly number[] = [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.TOPIC_AUTHORIZATION_FAILED];
 const [TOPIC, BROKER, GROUP] = [2, 4, 32];
 const [SET, DELETE] = [0, 1];

@@ -73,6 +73,31 @@ test('a change of TLS warns of what Apache Kafka stores but ignores', async () =
   }
 });
 
+/** A cluster whose only broker lists these configs. */
+function listing(...configs: { name: string; value?: string; configSource?: number }[]): ClusterClient {
+  const cluster = {
+    learn() {},
+    anyBroker: () => 1,
+    versionsOf: () => ({ isMillrace: true }),
+    metadata: () => ({ brokers: [{ nodeId: 1 }] }),
+    askAny: () => ({ errorCode: 0, brokers: [{ brokerId: 1, isFenced: false }] }),
+    ask: () => ({ results: [{ errorCode: 0, configs }], responses: [{ errorCode: 0 }] }),
+  };
+  return Object.setPrototypeOf(cluster, ClusterClient.prototype) as ClusterClient;
+}
+
+test('unsetting warns of each value that stays, because it is set elsewhere', async () => {
+  const unset = ['of.topic', 'of.broker', 'of.cluster', 'of.file', 'of.nobody'];
+  const cluster = listing(...unset.map((name, at) => ({ name, configSource: at + 1 })));
+  for (const [owner, staying] of [
+    [{ topic: 't' }, ['of.broker', 'of.cluster', 'of.file']],
+    [{ nodeId: 1 }, ['of.cluster', 'of.file']],
+    [{ nodeId: null }, ['of.broker', 'of.file']],
+  ] as const) {
+    deepEqual((await alterConfigs(cluster, owner, { unset })).warnings.join().match(/of\.\w+/g), staying);
+  }
+});
+
 /** A cluster with the partition t-0, whose active controller is node 9. */
 function clusterWith({ leaderId = -1, silentNodes = [9], errorCode = 0 } = {}) {
   const partition = { errorCode: 0, partitionIndex: 0, replicaNodes: [1], isrNodes: [] };
