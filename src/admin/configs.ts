@@ -1,4 +1,4 @@
-import { readListenerKey } from '../config/listener_keys.ts';
+import { isTlsOrLoginKey, readListenerKey } from '../config/listener_keys.ts';
 import { configSuggestion, nearestName } from '../config/nearest.ts';
 import { STORED_REPLICAS_KEY } from '../config/replica_defaults.ts';
 import { ErrorCode } from '../protocol/errors.ts';
@@ -102,7 +102,7 @@ export async function alterConfigs(
   const before = await orFailure(describeConfigs(cluster, teller));
   const ineffective = isDefault
     ? await overrideWarnings(cluster, set, unset)
-    : await kafkaTlsWarnings(cluster, owner, set);
+    : await kafkaSecurityWarnings(cluster, owner, set);
   const topic = 'topic' in owner ? checkedName(owner.topic) : null;
   const dangers = isDefault || topic !== null ? await configDangers(cluster, topic, change) : [];
   if (confirm && dangers.length > 0 && !dryRun) {
@@ -153,15 +153,15 @@ function prefixWarnings(names: readonly string[], present: readonly ConfigEntry[
     .map(({ name }) => `${name} stays as it is, and overrides the config without that prefix`);
 }
 
-/** Warns of TLS configs that Apache Kafka stores but does not apply. A listener would go on serving clients without certificates. */
-async function kafkaTlsWarnings(
+/** Warns of configs for TLS and logins that Apache Kafka stores but does not apply. A listener would go on admitting the same clients. */
+async function kafkaSecurityWarnings(
   cluster: ClusterClient,
   owner: ConfigOwner,
   names: readonly string[],
 ): Promise<string[]> {
   if (!('nodeId' in owner)) return [];
   const ignored = names.filter(
-    (name) => (readListenerKey(name)?.base.name ?? name).startsWith('ssl.') && !RELOADED_BY_KAFKA.test(name),
+    (name) => isTlsOrLoginKey(readListenerKey(name)?.base.name ?? name) && !RELOADED_BY_KAFKA.test(name),
   );
   if (ignored.length === 0 || (await cluster.versionsOf(await brokerFor(cluster, owner))).isMillrace) return [];
   return ignored

@@ -50,8 +50,12 @@ test('a change of TLS warns of a listener that keeps its own value', async () =>
   deepEqual(await warningsOf(common, own), []);
 });
 
-test('a change of TLS warns of what Apache Kafka stores but ignores', async () => {
-  const ignored = ['listener.name.ssl.ssl.client.auth', 'listener.name.A.ssl.truststore.location'];
+test('a change of TLS or logins warns of what Apache Kafka stores but ignores', async () => {
+  const ignored = [
+    'listener.name.ssl.ssl.client.auth',
+    'listener.name.A.ssl.truststore.location',
+    'listener.name.a.plain.sasl.jaas.config',
+  ];
   const applied = [
     'listener.name.ssl.ssl.key.password',
     'listener.name.a.ssl.keystore.key',
