@@ -1,4 +1,6 @@
 import { hostCovers, parseNetwork } from '../security/authorizer/hosts.ts';
+import { orFailure } from './admin_error.ts';
+import { gatherFromBrokers } from './brokers.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import type { Acl } from './shapes/acls.ts';
 
@@ -7,7 +9,7 @@ export function coversAddress({ host }: Acl, address: string): boolean {
   return hostCovers(host, address, parseNetwork(address)?.octets ?? []);
 }
 
-/** Says which hosts will cover nobody if the broker is Apache Kafka, which compares them as text. */
+/** Says which hosts will cover nobody at a broker of Apache Kafka, which compares them as text. */
 export async function foreignHostWarnings(cluster: ClusterClient, acls: readonly Acl[]): Promise<string[]> {
   const warnings = acls.flatMap(({ host }) => {
     const octets = parseNetwork(host)?.octets;
@@ -16,7 +18,13 @@ export async function foreignHostWarnings(cluster: ClusterClient, acls: readonly
     const text = javaText(octets);
     return host.split('%')[0] === text ? [] : `the host ${host} matches no client of Apache Kafka; write it as ${text}`;
   });
-  return warnings.length === 0 || (await cluster.versionsOf(await cluster.anyBroker())).isMillrace ? [] : warnings;
+  return warnings.length === 0 || (await orFailure(isAllMillrace(cluster))) === true ? [] : warnings;
+}
+
+/** Whether every broker says that it is Millrace. The JSON API cannot ask Apache Kafka, so a missing answer counts as no. */
+async function isAllMillrace(cluster: ClusterClient): Promise<boolean> {
+  const { answers, missing } = await gatherFromBrokers(cluster, (nodeId) => cluster.versionsOf(nodeId));
+  return missing.length === 0 && answers.every(({ isMillrace }) => isMillrace);
 }
 
 function javaText(octets: readonly number[]): string {

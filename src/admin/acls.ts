@@ -40,7 +40,6 @@ export async function createAcls(cluster: ClusterClient, acls: Acl[]): Promise<{
     const mistake = mistakeIn(acl);
     if (mistake !== null) throw new AdminError('invalid', mistake);
   }
-  const ofHosts = await foreignHostWarnings(cluster, acls);
   const all = inOrderOfCreation(acls)
     .map(codesOf)
     .map((codes) => ({ ...codes, resourcePatternType: codes.patternType }));
@@ -50,6 +49,8 @@ export async function createAcls(cluster: ClusterClient, acls: Acl[]): Promise<{
     created += results.filter(({ errorCode }) => errorCode === ErrorCode.NONE).length;
     for (const result of results) check(result, `${created} of ${acls.length} ACLs were created`);
   }
+  // This comes last, so that a silent broker delays no denial.
+  const ofHosts = await foreignHostWarnings(cluster, acls);
   return { acls, warnings: [...new Set(acls.flatMap(aclWarnings).concat(ofHosts))] };
 }
 

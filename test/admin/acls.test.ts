@@ -84,9 +84,12 @@ test('a permission is deleted before its denial, and the ACLs of the cluster las
 
 test('a creation warns of slips, and of hosts that Apache Kafka ignores', async () => {
   const cluster = {
-    anyBroker: () => 1,
-    versionsOf: () => ({ isMillrace: false }),
-    askAny: () => ({ results: [{ errorCode: ErrorCode.NONE, errorMessage: null }] }),
+    gather: () => ({ answers: [{ isMillrace: false }], missing: [] }),
+    askAny: () => ({
+      errorCode: ErrorCode.NONE,
+      brokers: [],
+      results: [{ errorCode: ErrorCode.NONE, errorMessage: null }],
+    }),
   } as unknown as ClusterClient;
   const { warnings } = await createAcls(cluster, [{ ...REST, principal: 'user:bob', resourceName: 'g', host: '::1' }]);
   match(warnings.join(), /matches no user.*matches no client of Apache Kafka/);

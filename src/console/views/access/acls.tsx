@@ -82,12 +82,17 @@ function CreateAcl(): VNode {
   // The owner of tokens is a principal. As in the command, a name alone stands for a user.
   if (form.resourceType === 'user') typed.resourceName = typed.resourceName.replace(/^[^:*]+$/, 'User:$&');
   const acl = (isCluster ? { ...typed, ...CLUSTER_RESOURCE } : typed) as Acl;
+  const shown = aclWarnings(acl);
+  async function create(_plan: undefined, warn: (warning: string) => void): Promise<void> {
+    const { warnings } = await send<{ warnings: string[] }>('POST', '/acls', { acls: [acl] });
+    warnings.filter((warning) => !shown.includes(warning)).forEach(warn);
+  }
   return (
     <Change
       title="Create an ACL"
       verb="Create"
       command={{ verb: 'acl create', options: optionsOf(acl) }}
-      run={() => send('POST', '/acls', { acls: [acl] })}
+      run={create}
       done="Created the ACL"
     >
       <div class="columns">
@@ -99,7 +104,7 @@ function CreateAcl(): VNode {
         {!isCluster && <Choice label="Pattern" options={PATTERNS} {...bind('pattern')} />}
         <Field label="Host" hint="An IP address, or * for all" required {...bind('host')} />
       </div>
-      <Warnings of={aclWarnings(acl)} />
+      <Warnings of={shown} />
     </Change>
   );
 }
