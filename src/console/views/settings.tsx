@@ -2,6 +2,7 @@
 import type { VNode } from 'preact';
 
 import type { ChangedConfigs, ConfigChange, ConfigEntry } from '../../admin/shapes/configs.ts';
+import { tlsListeners } from '../../admin/tls_listeners.ts';
 import { Change } from '../parts/change.tsx';
 import { Opens } from '../parts/dialog.tsx';
 import { Choice, Field, useForm } from '../parts/fields.tsx';
@@ -23,6 +24,7 @@ export function Settings({ entries, ...owner }: Owner & { entries: readonly Conf
       </Empty>
     );
   }
+  const listeners = tlsListeners(entries);
   const columns: Column<ConfigEntry>[] = [
     { title: 'Setting', sort: 'name', cell: ({ name }) => <Name of={name} /> },
     { title: 'Value', cell: (entry) => <Value {...entry} /> },
@@ -34,8 +36,12 @@ export function Settings({ entries, ...owner }: Owner & { entries: readonly Conf
     {
       title: '',
       cell: (entry) =>
-        isEditable(entry, entries) && (
-          <Opens dialog={<EditSetting entry={entry} listeners={inheritingListeners(entry.name, entries)} {...owner} />}>
+        isEditable(entry, entries, listeners) && (
+          <Opens
+            dialog={
+              <EditSetting entry={entry} listeners={inheritingListeners(entry.name, entries, listeners)} {...owner} />
+            }
+          >
             Edit
           </Opens>
         ),
@@ -45,31 +51,20 @@ export function Settings({ entries, ...owner }: Owner & { entries: readonly Conf
   return <LocalList label="settings" rows={rows} columns={columns} textOf={({ name }) => name} />;
 }
 
-/** Brokers call the TLS settings of a listener read-only even if they can change. The setting without the prefix tells that. */
-function isEditable({ name, isReadOnly }: ConfigEntry, entries: readonly ConfigEntry[]): boolean {
-  if (NEEDS_LISTENER.test(name)) return !isReadOnly && inheritingListeners(name, entries).length > 0;
+/** Brokers call the settings of a listener read-only even if they can change. For TLS, the setting without the prefix tells that. */
+function isEditable({ name, isReadOnly }: ConfigEntry, entries: readonly ConfigEntry[], listeners: string[]): boolean {
+  if (NEEDS_LISTENER.test(name)) return !isReadOnly && inheritingListeners(name, entries, listeners).length > 0;
+  if (/^listener\.name\..+\.max\.connection(?:s|\.creation\.rate)$/.test(name)) return true;
   const [, listener, base] = /^listener\.name\.(.+)\.(ssl\..+)$/.exec(name.toLowerCase()) ?? [];
-  if (!tlsListeners(entries).includes(listener)) return !isReadOnly;
+  if (!listeners.includes(listener)) return !isReadOnly;
   return entries.some((entry) => entry.name === base && !entry.isReadOnly);
 }
 
 /** Returns the listeners with TLS that have no value of their own. For the others, the dialog would show a wrong present value. */
-function inheritingListeners(setting: string, entries: readonly ConfigEntry[]): string[] {
-  return tlsListeners(entries).filter(
+function inheritingListeners(setting: string, entries: readonly ConfigEntry[], listeners: string[]): string[] {
+  return listeners.filter(
     (listener) => !entries.some(({ name }) => name.toLowerCase() === `listener.name.${listener}.${setting}`),
   );
-}
-
-/** Returns the names of a broker's listeners with TLS, in lower case. */
-function tlsListeners(entries: readonly ConfigEntry[]): string[] {
-  const pairsIn = (key: string): string[][] => {
-    const text = entries.find(({ name }) => name === key)?.value ?? '';
-    return text.split(',').map((pair) => pair.split(':').map((part) => part.trim().toLowerCase()));
-  };
-  const protocols = new Map(pairsIn('listener.security.protocol.map').map(([name, protocol]) => [name, protocol]));
-  return pairsIn('listeners')
-    .map(([name]) => name)
-    .filter((name) => protocols.get(name)?.endsWith('ssl'));
 }
 
 /** The settings that a broker changes only with the prefix of a listener. */

@@ -15,6 +15,7 @@ describe('the console of a broker with TLS', { skip }, () => {
       'millrace.http.listener': '127.0.0.1:0',
       'listener.name.ssl.ssl.enabled.protocols': 'TLSv1.3',
       'listener.name.http.ssl.enabled.protocols': 'TLSv1.3',
+      'listener.name.ssl.max.connections': '500',
     };
     const broker = resources.use(await startBroker({ tls: true, config }));
     ui = resources.use(await ConsolePage.open(broker.httpUrl!));
@@ -43,6 +44,11 @@ describe('the console of a broker with TLS', { skip }, () => {
     const buttonsOf = async (prefix: string) =>
       (await ui.row(`${prefix}ssl.enabled.protocols`)).getByRole('button').count();
     deepEqual(await Promise.all(['', 'listener.name.ssl.', 'listener.name.http.'].map(buttonsOf)), [0, 1, 0]);
+  });
+
+  test("a listener's limit of connections can be edited", async () => {
+    await ui.visit('broker?id=1&tab=settings&filter=max.connections');
+    equal(await (await ui.row('listener.name.ssl.max.connections')).getByRole('button').count(), 1);
   });
 
   test('pasted certificates keep their line breaks', async () => {
