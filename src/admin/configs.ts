@@ -20,6 +20,7 @@ import { checkedName, type PartitionState } from './partitions.ts';
 import type { MissingNode } from './shapes/common.ts';
 import type { ChangedConfigs, ConfigChange, ConfigEntry } from './shapes/configs.ts';
 import { withinLimit } from './text_limit.ts';
+import { tlsListeners } from './tls_listeners.ts';
 
 /** A `nodeId` of null stands for the defaults of all brokers. */
 export type ConfigOwner = { readonly topic: string } | { readonly group: string } | { readonly nodeId: number | null };
@@ -126,7 +127,9 @@ export async function alterConfigs(
   const listeners = isDefault ? null : before.find(({ name }) => name === 'listeners')?.value;
   if (listeners) warnings.push(...listenerWarnings(set, listeners));
   if (!isDefault) warnings.push(...unsetWarnings(owner, unset, before));
-  if ('nodeId' in owner) warnings.push(...prefixWarnings([...set, ...unset], before));
+  if ('nodeId' in owner) {
+    warnings.push(...prefixWarnings([...set, ...unset], before), ...clientAuthWarnings(change, before));
+  }
   return { set, unset, dryRun, warnings: [...dangers, ...warnings, ...ineffective] };
 }
 
@@ -151,6 +154,17 @@ function prefixWarnings(names: readonly string[], present: readonly ConfigEntry[
   return present
     .filter(({ name }) => !changed.has(name) && changed.has(readListenerKey(name)?.base.name ?? name))
     .map(({ name }) => `${name} stays as it is, and overrides the config without that prefix`);
+}
+
+/** Warns of listeners with SASL, which ask for certificates only by a config with their own prefix (KIP-684). */
+function clientAuthWarnings({ set = {}, unset = [] }: ConfigChange, present: readonly ConfigEntry[]): string[] {
+  if (!/req/i.test(set['ssl.client.auth'] ?? '')) return [];
+  const kept = present.map(({ name }) => name).filter((name) => !unset.includes(name));
+  const names = new Set([...kept, ...Object.keys(set)].map((name) => name.toLowerCase()));
+  return tlsListeners(present, ['sasl_ssl'])
+    .map((listener) => `listener.name.${listener}.ssl.client.auth`)
+    .filter((own) => !names.has(own))
+    .map((own) => `a listener with SASL ignores ssl.client.auth; set ${own} with 'millrace broker alter'`);
 }
 
 /** Warns of configs for TLS and logins that Apache Kafka stores but does not apply. A listener would go on admitting the same clients. */

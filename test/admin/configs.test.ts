@@ -102,6 +102,20 @@ test('unsetting warns of each value that stays, because it is set elsewhere', as
   }
 });
 
+test('a demand for certificates warns of a listener with SASL, which ignores it', async () => {
+  const cluster = listing(
+    { name: 'ssl.client.auth' },
+    { name: 'listeners', value: 'A://:1,B://:2' },
+    { name: 'listener.security.protocol.map', value: 'A:SSL,B:SASL_SSL,C:SASL_SSL' },
+  );
+  const warningsOf = async (set: Record<string, string>) =>
+    (await alterConfigs(cluster, { nodeId: 1 }, { set })).warnings;
+  const own = 'listener.name.b.ssl.client.auth';
+  deepEqual((await warningsOf({ 'ssl.client.auth': 'required' })).join().match(/listener\.\S+/g), [own]);
+  deepEqual(await warningsOf({ 'ssl.client.auth': 'required', [own]: 'required' }), []);
+  deepEqual(await warningsOf({ 'ssl.client.auth': 'none' }), []);
+});
+
 /** A cluster with the partition t-0, whose active controller is node 9. */
 function clusterWith({ leaderId = -1, silentNodes = [9], errorCode = 0 } = {}) {
   const partition = { errorCode: 0, partitionIndex: 0, replicaNodes: [1], isrNodes: [] };
