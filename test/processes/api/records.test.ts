@@ -238,4 +238,17 @@ describe('records in the API', { timeout: 2 * hangLimitMs, skip: skipOnKafka }, 
       match((await api.failure(method, '/topics/mixed/records', body)).message, /exceeded a quota; try again in/);
     }
   });
+
+  test('so is a user whose records are rejected', async (t) => {
+    const setRate = (rate: number | null) =>
+      api.ask('PATCH', '/quotas', { entity: { clientId: null }, limits: { producer_byte_rate: rate } });
+    await api.ask('POST', '/topics', { name: 'tiny', partitions: 1, configs: { 'max.message.bytes': '100' } });
+    await setRate(1);
+    t.after(() => setRate(null));
+    const kinds: string[] = [];
+    while (kinds.length < 10 && !kinds.join().endsWith('invalid,limited')) {
+      kinds.push((await api.failure('POST', '/topics/tiny/records', { value: { data: 'x'.repeat(1000) } })).kind);
+    }
+    deepEqual(kinds.slice(-2), ['invalid', 'limited']);
+  });
 });

@@ -52,15 +52,20 @@ export async function readRecord(
 }
 
 /** Produces a record with the present time, and returns where it is stored. */
-export async function sendRecord(
+export async function sendRecord(cluster: ClusterClient, given: NewRecord, quotas: QuotasImage): Promise<RecordPlace> {
+  const pause = pauses.get(cluster.options);
+  const pauseMs = pause?.quotasVersion === quotas.version ? pause.untilMs - cluster.options.clock.monotonicMs() : 0;
+  if (pauseMs > 0) throw new Throttled(pauseMs);
+  return produce(cluster, given, quotas);
+}
+
+/** Sends a record, and notes the throttle time. A rejected record counts against the quota too. */
+async function produce(
   cluster: ClusterClient,
   given: NewRecord,
   quotas: QuotasImage,
   options?: ProducerOptions,
 ): Promise<RecordPlace> {
-  const pause = pauses.get(cluster.options);
-  const pauseMs = pause?.quotasVersion === quotas.version ? pause.untilMs - cluster.options.clock.monotonicMs() : 0;
-  if (pauseMs > 0) throw new Throttled(pauseMs);
   const { key, value, headers } = decodedParts(given);
   const record = new OutgoingRecord();
   record.partition = given.partition ?? -1;
@@ -69,11 +74,14 @@ export async function sendRecord(
   record.setHeaders(headers);
   using producer = await Producer.open(cluster, given.topic, options);
   producer.append(record);
-  await producer.flush().catch((error: unknown) => {
+  try {
+    await producer.flush();
+  } catch (error) {
     if (!(error instanceof AdminError) || producer.recordsInDoubt === 0) throw error;
     throw new AdminError(error.kind, `${error.message}; the record may have been stored`, error.errorCode);
-  });
-  pauses.set(cluster.options, { untilMs: producer.throttledUntilMs, quotasVersion: quotas.version });
+  } finally {
+    pauses.set(cluster.options, { untilMs: producer.throttledUntilMs, quotasVersion: quotas.version });
+  }
   const { partition, firstOffset } = producer.deliveries[0]!;
   return { topic: given.topic, partition, offset: firstOffset };
 }
@@ -83,7 +91,8 @@ export async function sendCopy(cluster: ClusterClient, copy: NewRecord, quotas: 
   const outcome = await orFailure(sendRecord(cluster, copy, quotas));
   if (!(outcome instanceof AdminError)) return outcome;
   if (!TOO_LARGE.has(outcome.errorCode ?? ErrorCode.NONE)) throw outcome;
-  return sendRecord(cluster, copy, quotas, { compression: 'gzip' });
+  // This ignores the throttle time of the first attempt, or a user with a quota could never send the copy.
+  return produce(cluster, copy, quotas, { compression: 'gzip' });
 }
 
 /** By the options that the clients of a user share. Each record has a new connection, so a broker's pause would not hold. */
