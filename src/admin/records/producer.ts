@@ -16,6 +16,8 @@ export interface ProducerOptions {
   readonly patienceMs?: number;
   /** Whether the brokers may create the topic, if they are set up to do so. */
   readonly mayCreateTopic?: boolean;
+  /** Decides when batches are encoded and compressed, which blocks the thread. At once by default. */
+  readonly inTurn?: <Result>(work: () => Result) => Promise<Result>;
 }
 
 /** What a partition has acknowledged. Records of other producers may lie between the offsets. */
@@ -202,10 +204,12 @@ export class Producer implements Disposable {
     await this.#cluster.versionsOf(leaderId);
     const { kernels, clock, requestTimeoutMs: timeoutMs } = this.#cluster.options;
     const codec = CODEC_NAMES.indexOf(this.#options.compression ?? 'none');
-    const partitionData = queues.map(({ delivery, batches, identity, sequence }) => ({
-      index: delivery.partition,
-      records: batches[0]!.encode(identity, sequence, codec, kernels),
-    }));
+    const encode = () =>
+      queues.map(({ delivery, batches, identity, sequence }) => ({
+        index: delivery.partition,
+        records: batches[0]!.encode(identity, sequence, codec, kernels),
+      }));
+    const partitionData = this.#options.inTurn ? await this.#options.inTurn(encode) : encode();
     const topicData = [{ name: this.#topic.name, topicId: this.#topic.topicId, partitionData }];
     const response = await this.#cluster
       .ask(leaderId, PRODUCE, { acks: -1, timeoutMs, topicData }, timeoutMs)

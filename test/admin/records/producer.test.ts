@@ -43,7 +43,7 @@ async function scripted(...answers: Answer[]) {
     producer.append(new OutgoingRecord());
     return producer.flush();
   };
-  return { producer, sendOne, sent, nowMs: () => nowMs };
+  return { cluster, producer, sendOne, sent, nowMs: () => nowMs };
 }
 
 test('a batch is sent again unchanged, before the records that came meanwhile', async () => {
@@ -117,4 +117,17 @@ test('a user who may write nowhere is told which permission it needs', async () 
       message: /^topic t: This needs the permission Write on the topic/,
     });
   }
+});
+
+test('a batch is sent only after it has had its turn to be encoded', async () => {
+  const { cluster, sent } = await scripted();
+  const producer = await Producer.open(cluster, 't', {
+    inTurn(work) {
+      sent.push('turn');
+      return Promise.resolve(work());
+    },
+  });
+  producer.append(new OutgoingRecord());
+  await producer.flush();
+  deepEqual(sent, ['turn', 'producer 2: 1 from 0']);
 });

@@ -87,12 +87,17 @@ async function produce(
 }
 
 /** Like `sendRecord`, for a stored record, which may fit only when compressed. Uses gzip then, because all clients read that. */
-export async function sendCopy(cluster: ClusterClient, copy: NewRecord, quotas: QuotasImage): Promise<RecordPlace> {
+export async function sendCopy(
+  cluster: ClusterClient,
+  copy: NewRecord,
+  quotas: QuotasImage,
+  inTurn: NonNullable<ProducerOptions['inTurn']>,
+): Promise<RecordPlace> {
   const outcome = await orFailure(sendRecord(cluster, copy, quotas));
   if (!(outcome instanceof AdminError)) return outcome;
   if (!TOO_LARGE.has(outcome.errorCode ?? ErrorCode.NONE)) throw outcome;
   // This ignores the throttle time of the first attempt, or a user with a quota could never send the copy.
-  return produce(cluster, copy, quotas, { compression: 'gzip' });
+  return produce(cluster, copy, quotas, { compression: 'gzip', inTurn });
 }
 
 /** By the options that the clients of a user share. Each record has a new connection, so a broker's pause would not hold. */

@@ -96,7 +96,7 @@ export function recordRoutes(host: ApiHost): ApiRoute[] {
           throw new AdminError('conflict', `offset ${source.offset} has another record now, so nothing was sent`);
         }
         const { key, value, headers } = record;
-        return sendCopy(cluster, { ...target, key, value, headers }, quotas);
+        return sendCopy(cluster, { ...target, key, value, headers }, quotas, (work) => pages.turn(signal, work));
       },
     }),
   ];
