@@ -5,7 +5,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { useSession } from '../state/session.ts';
 import { Name } from './text.tsx';
 
-let overlays: { setDialog(dialog: VNode | null): void; setToast(text: string): void };
+let overlays: { setDialog(dialog: VNode | null): void; setToast(shown: { text: string }): void };
 let openings = 0;
 
 /** The browser reports a close only in its next frame, so the former dialog may still be there. The key replaces it. */
@@ -20,24 +20,25 @@ export function closeDialog(): void {
 
 /** Tells the user for a few seconds how something has ended. */
 export function toast(text: string): void {
-  overlays.setToast(text);
+  overlays.setToast({ text });
 }
 
 export function Overlays(): VNode {
   const [dialog, setDialog] = useState<VNode | null>(null);
-  const [text, setToast] = useState('');
+  // Each toast is a new object, so that one with the same text starts the timer again.
+  const [shown, setToast] = useState<{ text: string } | null>(null);
   overlays = { setDialog, setToast };
   useEffect(() => {
-    const timer = setTimeout(() => setToast(''), 5000);
+    const timer = setTimeout(() => setToast(null), 5000);
     return () => clearTimeout(timer);
-  }, [text]);
+  }, [shown]);
   return (
     <>
       {dialog}
       <div role="status">
-        {text && (
+        {shown && (
           <p class="toast">
-            <Name of={text} />
+            <Name of={shown.text} />
           </p>
         )}
       </div>

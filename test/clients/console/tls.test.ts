@@ -51,6 +51,22 @@ describe('the console of a broker with TLS', { skip }, () => {
     equal(await (await ui.row('listener.name.ssl.max.connections')).getByRole('button').count(), 1);
   });
 
+  test('a repeated toast gets its whole time', async (t) => {
+    // The clock of a browser cannot be put back, so this test has its own.
+    const own = await ConsolePage.open(new URL(ui.page.url()).origin);
+    t.after(() => own[Symbol.asyncDispose]());
+    await own.page.clock.install({ time: 0 });
+    await own.visit('broker?id=1&tab=settings&filter=log.cleaner.backoff.ms');
+    const row = await own.row('log.cleaner.backoff.ms');
+    await own.page.clock.pauseAt(3_600_000);
+    for (let saves = 0; saves < 2; saves++) {
+      await own.press('Edit', row);
+      await own.finish('Save');
+      await own.page.clock.runFor(4000);
+    }
+    equal(await own.page.locator('.toast').count(), 1);
+  });
+
   test('pasted certificates keep their line breaks', async () => {
     const pasted = '# revoked: -----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----';
     await ui.visit('broker?id=1&tab=settings&filter=ssl.truststore.certificates');
