@@ -136,8 +136,13 @@ export class ClusterClient implements Disposable {
       throw new AdminError('unsupported', `${this.nameOf(nodeId)} does not support ${apiName(apiKey)}`);
     }
     const timeoutMs = this.options.requestTimeoutMs + waitMs;
-    const { response } = await this.#call<{ response: Decoded<Message<Response>> }>(nodeId, apiKey, timeoutMs, (done) =>
-      this.#peers.send(nodeId, api, typeof body === 'function' ? body(version) : body, done, timeoutMs),
+    const isDryRun = (body as { validateOnly?: unknown }).validateOnly === true;
+    const { response } = await this.#call<{ response: Decoded<Message<Response>> }>(
+      nodeId,
+      apiKey,
+      timeoutMs,
+      (done) => this.#peers.send(nodeId, api, typeof body === 'function' ? body(version) : body, done, timeoutMs),
+      isDryRun,
     );
     return response;
   }
@@ -272,6 +277,7 @@ export class ClusterClient implements Disposable {
     apiKey: ApiKey,
     timeoutMs: number,
     start: (done: (outcome: Result | PeerFailure) => void) => void,
+    isDryRun = false,
   ): Promise<Result> {
     const outcome = await this.#wait<Result | PeerFailure>((done) => {
       start(done);
@@ -282,7 +288,7 @@ export class ClusterClient implements Disposable {
     this.#versions.delete(nodeId);
     this.#moveToEnd(nodeId);
     const why = this.options.explain(outcome, apiName(apiKey), timeoutMs);
-    const message = `${this.nameOf(nodeId)} ${why}${lostResponseAdvice(apiKey, outcome)}`;
+    const message = `${this.nameOf(nodeId)} ${why}${lostResponseAdvice(apiKey, outcome, isDryRun)}`;
     throw outcome.failure === 'timed-out'
       ? new TimeoutError('unavailable', message)
       : new AdminError('unavailable', message);

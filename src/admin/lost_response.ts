@@ -6,13 +6,13 @@ import { AdminError } from './admin_error.ts';
  * Returns what to add to the reason why a request has got no response. While there is no active controller, a sound broker
  * holds the requests for it, and passes them on even after their client has given up.
  */
-export function lostResponseAdvice(apiKey: ApiKey, { cause, why }: PeerFailure): string {
+export function lostResponseAdvice(apiKey: ApiKey, { cause, why }: PeerFailure, isDryRun = false): string {
   const isClosed = cause === 'closed' || why === 'ECONNRESET' || why === 'EPIPE';
   if (cause !== 'silence' && !isClosed && cause !== 'no-memory') return '';
   const isChange = CHANGES_BY_CONTROLLER.has(apiKey);
   const mayLackController = cause === 'silence' && (isChange || QUESTIONS_TO_CONTROLLER.has(apiKey));
   const reason = mayLackController ? ', perhaps because the cluster has no active controller' : '';
-  return isChange || CHANGES_BY_BROKER.has(apiKey) ? reason + DOUBT : reason;
+  return !isDryRun && (isChange || CHANGES_BY_BROKER.has(apiKey)) ? reason + DOUBT : reason;
 }
 
 /** Returns the failure of a change that was sent. A broker that gives up waiting for its followers keeps what it has written. */

@@ -14,3 +14,8 @@ test('a change that was sent and not answered is said to be in doubt', () => {
   equal(advice(ApiKey.DeleteTopics, 'not-accepted'), '');
   equal(advice(ApiKey.Metadata, 'closed'), '');
 });
+
+test('a dry run leaves no doubt', () => {
+  const failure = { failure: 'timed-out', why: '', cause: 'silence' } as const;
+  match(lostResponseAdvice(ApiKey.IncrementalAlterConfigs, failure, true), /no active controller$/);
+});
