@@ -161,7 +161,7 @@ export async function checkReadable({ node, clock }: HttpHost): Promise<void> {
 const LOGGED_FIELDS = [
   ['name', 'id', 'nodeId', 'topic', 'topics', 'partition', 'partitions', 'offsets', 'offset', 'replicas'],
   ['acls', 'principal', 'permission', 'operation', 'resourceType', 'resourceName', 'pattern', 'host'],
-  ['type', 'before', 'count', 'timeMs', 'startOffset', 'plan', 'newStartOffset'],
+  ['type', 'before', 'count', 'timeMs', 'startOffset', 'plan', 'newStartOffset', 'source'],
   ['entity', 'user', 'clientId', 'ip'],
 ].flat();
 const SUBJECT_LENGTH_MAX = 1000;

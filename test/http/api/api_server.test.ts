@@ -4,6 +4,7 @@ import { connect } from 'node:net';
 import { basename } from 'node:path';
 import { test } from 'node:test';
 import { AdminError } from '../../../src/admin/admin_error.ts';
+import { recordCopy } from '../../../src/admin/shapes/records.ts';
 import { QUICK_MS } from '../../../src/http/api/api_server.ts';
 import { ANSWER_MS_MAX, BODY_BYTES_MAX, RESPONSE_BYTES_MAX, STREAMS_MAX } from '../../../src/http/api/calls.ts';
 import { HEARTBEAT_MS } from '../../../src/http/api/event_stream.ts';
@@ -252,4 +253,11 @@ test('a change does not begin if its client has given up before the node reads i
     match((await socket.toArray()).join(''), /400 .*nothing was changed/s);
   }
   equal(respond.mock.callCount(), 1);
+});
+
+test('the log names the source of a copy', async (t) => {
+  const copy = route({ ...BARE, method: 'POST', path: '/copy', input: recordCopy, respond: () => Promise.resolve({}) });
+  const { ask, lines } = await smallApi(t, '', { routes: [copy] });
+  await ask('POST /copy', {}, { topic: 'public', source: { topic: 'wages', partition: 0, offset: 7 } });
+  match(lines[0]!, /public.*wages/);
 });
