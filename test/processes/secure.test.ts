@@ -161,7 +161,7 @@ test('a secure cluster', { timeout: 2 * hangLimitMs, skip: skipOnKafka }, async 
     await open.line(/has run with millrace.secure. Start it with --secure/);
   });
 
-  await t.test('keeps a formatted node with another secret from founding a cluster', async () => {
+  await t.test('keeps a formatted node with another secret or id from founding a cluster', async () => {
     const directory = scratchDirectory(t);
     await using format = launchWithArguments([
       'format',
@@ -178,6 +178,12 @@ test('a secure cluster', { timeout: 2 * hangLimitMs, skip: skipOnKafka }, async 
       'millrace.cluster.secret': `${SECRET}00`,
     });
     match(await twin.line(/^error|started in/), /may exist already/);
+    await twin.end();
+    await using again = launch(directory, {
+      listeners: `SASL_SSL://127.0.0.1:${otherPort},CONTROLLER://127.0.0.1:${await freePort()}`,
+      'millrace.cluster.secret': SECRET,
+    });
+    match(await again.line(/^error|started in/), /another one with the same secret/);
   });
 
   await t.test('replaces a lost password for whoever can read the files of a node', async () => {

@@ -202,6 +202,18 @@ test('a node that was formatted as a founder does not start while a seed belongs
   for (const start of [0, 1]) assert.match(cluster.run(twin).exits[start]?.reason ?? '', /exists already at first:/);
 });
 
+test('a formatted founder does not start beside a seed that has restarted and has no leader', () => {
+  const cluster = new Cluster();
+  const second = cluster.run(cluster.node('second', [SEEDS, SECRET]));
+  const twin = cluster.formatted('twin', ['node.id=3', SEEDS, SECRET], { noInitialControllers: false });
+  assert.deepEqual(cluster.voters, [1, 2]);
+  second.kill();
+  cluster.first.kill();
+  cluster.first.start();
+  cluster.world.runFor(5000);
+  assert.match(cluster.run(twin).exits[0]?.reason ?? '', /exists already at first:/);
+});
+
 test('a node is no founder if its only initial voter is another one, which the tool of Apache Kafka allows', () => {
   const cluster = new Cluster();
   const node = cluster.node('second', ['node.id=2', SEEDS]);
