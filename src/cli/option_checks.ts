@@ -7,7 +7,7 @@ type Report = (command: Command, text: string, onlyWarns: boolean) => void;
 /** Makes the program notice slips that commander accepts, and by which an option would have no effect. */
 export function checkOptions(program: Command, output: Output, args: readonly string[]): void {
   // A node that loses this option lets everybody in. No script for the release has it, so each slip can be refused.
-  const isSecure = args.some((word) => /^--secure$|millrace\.secure=true$/.test(word));
+  const isSecure = args.some((word) => /^--secure(?:=|$)|millrace\.secure\s*=\s*true\s*$/i.test(word));
   const report: Report = (command, text, onlyWarns) =>
     onlyWarns && !isSecure ? output.complain(`warning: ${text}\n`) : command.error(`error: ${text}`);
   checkStartFiles(program, report);

@@ -255,6 +255,8 @@ test('a start with --secure is refused for each slip', async () => {
     ['start -d --secure', /^millrace: .*--secure follows/],
     ['-o millrace.secure=true start', /^millrace: .*--override after/],
     ['-d --override=millrace.secure=true', /^millrace: .*--override follows/],
+    ['-o millrace.secure=True start', /^millrace: .*--override after/],
+    ['-d --secure=true', /^millrace: .*--secure follows/],
     ['-c a -c b --secure', /^millrace: only one of/],
   ] as const) {
     const { request, complained } = await run(line.split(' '));
