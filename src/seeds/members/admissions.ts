@@ -36,6 +36,8 @@ export interface ClusterView {
   /** The leader of the membership quorum. `leaderId` is -1 while there is none. */
   readonly leadership: { readonly leaderId: number; readonly isLeader: boolean };
   readonly registered: RegisteredNodes;
+  /** The brokers to which partitions are assigned, also unregistered ones. Reading it scans all partitions. */
+  readonly idsWithReplicas: ReadonlySet<number>;
   /** The metadata quorum and the membership quorum. */
   readonly groups: readonly RaftGroup[];
 }
@@ -316,8 +318,8 @@ export class Admissions {
     if (response === null) return this.#end(unreachable(request.address, why));
     if (response.instanceId !== request.instanceId) return this.#end(this.#describeOther(request.address, response));
     admission.step = 'entering';
-    const { registered } = this.#options.cluster;
-    this.#decide(admission, (image) => planEntry(image, request, registered, this.#wallMs));
+    const { registered, idsWithReplicas } = this.#options.cluster;
+    this.#decide(admission, (image) => planEntry(image, request, registered, idsWithReplicas, this.#wallMs));
   }
 
   #describeOther(address: Address, { nodeId, clusterId }: ProbeResponse): JoinRejection {

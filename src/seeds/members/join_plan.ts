@@ -46,9 +46,10 @@ export function planEntry(
   image: MembershipImage,
   candidate: Candidate,
   registered: RegisteredNodes,
+  idsWithReplicas: ReadonlySet<number>,
   wallMs: number,
 ): PlannedMember | JoinRejection {
-  const nodeId = idOf(image, candidate, registered);
+  const nodeId = idOf(image, candidate, registered, idsWithReplicas);
   if (typeof nodeId !== 'number') return nodeId;
   const refused = rejectToken(image, candidate, nodeId, wallMs);
   if (refused !== null) return refused;
@@ -99,7 +100,12 @@ export function changeOf(member: Member | undefined, next: Member): MetadataReco
 }
 
 /** Returns the node id that the candidate gets, or its conflict with another node. */
-function idOf(image: MembershipImage, candidate: Candidate, registered: RegisteredNodes): number | JoinRejection {
+function idOf(
+  image: MembershipImage,
+  candidate: Candidate,
+  registered: RegisteredNodes,
+  idsWithReplicas: ReadonlySet<number>,
+): number | JoinRejection {
   const { nodeId, directoryId, address } = candidate;
   const twin = [...image.nodes.values()].find((member) => member.directoryId === directoryId);
   // A JOINING node has not been told its id yet, so it may safely retry from another address. For any other member, a
@@ -117,7 +123,7 @@ function idOf(image: MembershipImage, candidate: Candidate, registered: Register
       `The directory ${directoryId} is that of node ${own}, not of ${nodeId}. ${advice}`,
     );
   }
-  if (nodeId < 0) return lowestFreeId(image, registered);
+  if (nodeId < 0) return lowestFreeId([image.nodes, image.formerNodes, registered, idsWithReplicas]);
   // The same id and address with a new directory: the node's disk was wiped in the middle of its join.
   const present = image.nodes.get(nodeId);
   if (present?.state === MemberState.JOINING && isSameAddress(present.address, address)) return nodeId;
@@ -142,9 +148,10 @@ function ownerOf(directoryId: Uuid, image: MembershipImage, registered: Register
   return null;
 }
 
-function lowestFreeId(image: MembershipImage, registered: RegisteredNodes): number {
+function lowestFreeId(taken: readonly Pick<ReadonlySet<number>, 'has'>[]): number {
+  const isTaken = (id: number): boolean => taken.some((ids) => ids.has(id));
   let nodeId = 1;
-  while (image.nodes.has(nodeId) || image.formerNodes.has(nodeId) || registered.has(nodeId)) nodeId++;
+  while (isTaken(nodeId)) nodeId++;
   return nodeId;
 }
 

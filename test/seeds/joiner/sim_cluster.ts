@@ -56,6 +56,7 @@ export class SimCluster {
         return member.leadership;
       },
       registered: this.registered,
+      idsWithReplicas: new Set(),
       get groups() {
         return groupsOf(member);
       },

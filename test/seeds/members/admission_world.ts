@@ -55,6 +55,7 @@ export const candidate = (number: number, changes: Partial<JoinRequest> = {}): J
 export class AdmissionWorld implements ClusterView {
   readonly image = new MembershipImage();
   readonly registered = new Map<number, RegisteredNode>();
+  readonly idsWithReplicas = new Set<number>();
   readonly groups = [
     { topicName: '__cluster_metadata', topicId: directory(1), partition: 0, isOfControllers: false, leaderId: 1 },
     { topicName: '__millrace_cluster', topicId: directory(2), partition: 0, isOfControllers: true, leaderId: 1 },

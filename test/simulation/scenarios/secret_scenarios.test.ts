@@ -7,6 +7,11 @@ import { needsProof, proveTokenRequest } from '../../../src/seeds/joiner/token_r
 import { MEMBERSHIP_QUORUM } from '../../../src/seeds/members/membership_topic.ts';
 import { ErrorCode } from '../../../src/protocol/errors.ts';
 import { fetchRequest, fetchResponse } from '../../../src/protocol/schema/01_fetch.ts';
+import { createTopicsRequest, createTopicsResponse } from '../../../src/protocol/schema/19_create_topics.ts';
+import {
+  unregisterBrokerRequest,
+  unregisterBrokerResponse,
+} from '../../../src/protocol/schema/64_unregister_broker.ts';
 import { addRaftVoterRequest, addRaftVoterResponse } from '../../../src/protocol/schema/80_add_raft_voter.ts';
 import { PROBE } from '../../../src/protocol/schema/millrace/20000_probe.ts';
 import {
@@ -212,6 +217,19 @@ test('a formatted founder does not start beside a seed that has restarted and ha
   cluster.first.start();
   cluster.world.runFor(5000);
   assert.match(cluster.run(twin).exits[0]?.reason ?? '', /exists already at first:/);
+});
+
+test('a new node does not get the id of an unregistered broker that has replicas', () => {
+  const cluster = new Cluster();
+  const stranger = cluster.run(cluster.formatted('stranger', ['node.id=2', SEEDS, 'process.roles=broker']));
+  const create = { request: createTopicsRequest, response: createTopicsResponse, version: 7 };
+  const topics = [{ name: 't', numPartitions: 1, replicationFactor: 2, assignments: [], configs: [] }];
+  assert.equal(cluster.ask('client', 'first', clientPort, create, { topics })!.topics[0]!.errorCode, ErrorCode.NONE);
+  stranger.kill();
+  const unregister = { request: unregisterBrokerRequest, response: unregisterBrokerResponse, version: 0 };
+  assert.equal(cluster.ask('client', 'first', clientPort, unregister, { brokerId: 2 })!.errorCode, ErrorCode.NONE);
+  assert.equal(cluster.run(cluster.node('new', [SEEDS, SECRET])).state, 'up');
+  assert.deepEqual(cluster.voters, [1, 3]);
 });
 
 test('a node is no founder if its only initial voter is another one, which the tool of Apache Kafka allows', () => {

@@ -1,6 +1,7 @@
 import { routeTo, type NodeLinks } from '../../../client/node_links.ts';
 import type { Address } from '../../../config/address.ts';
 import type { NodeConfig } from '../../../config/node_config.ts';
+import { ImageView } from '../../../controller/cluster_view.ts';
 import {
   Admissions,
   RESPONSE_MS,
@@ -24,6 +25,7 @@ import {
   topologyUpdateResponse,
 } from '../../../protocol/schema/millrace/20003_topology_update.ts';
 import type { LogDirs } from '../../../log-dirs/log_dirs.ts';
+import type { PartitionColumns } from '../../../shared-memory/partition_columns.ts';
 import type { ClusterMetadata } from '../../cluster_metadata.ts';
 import type { ControlPorts } from '../../control_ports.ts';
 import { routeToMember } from './member_route.ts';
@@ -36,6 +38,7 @@ export interface MemberAdmissionsOptions {
   readonly self: () => SelfDescription;
   readonly secret: ClusterSecret;
   readonly metadata: ClusterMetadata;
+  readonly columns: PartitionColumns;
   readonly group: MembershipView;
   readonly links: NodeLinks;
 }
@@ -67,6 +70,13 @@ export class MemberAdmissions {
         },
         get registered() {
           return registeredNodes(metadata, group.lastFetches, clock.monotonicMs(), config.interBrokerListener);
+        },
+        get idsWithReplicas() {
+          const ids = new Set<number>();
+          new ImageView(metadata.image, options.columns, config).visitReplicas((_topic, _partition, replicas) => {
+            for (const id of replicas) ids.add(id);
+          });
+          return ids;
         },
         get groups() {
           return raftGroups(metadata, group);
