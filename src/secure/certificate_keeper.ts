@@ -126,8 +126,8 @@ export class CertificateKeeper {
   /** Warns once an hour of a possible deadlock: a renewal needs a leader, and an election may need this node. */
   #reportExpiry({ why }: NotIssued): void {
     const { clock, log } = this.#ports;
-    const isExpired = this.#files.read() !== null && this.#leftMs <= 0;
-    if (!isExpired || this.authority !== null || clock.monotonicMs() < this.#quietUntilMs) return;
+    const isInvalid = this.#files.read() !== null && (this.#leftMs <= 0 || this.#leftMs > CERTIFICATE_MS + DAY_MS);
+    if (!isInvalid || this.authority !== null || clock.monotonicMs() < this.#quietUntilMs) return;
     this.#quietUntilMs = clock.monotonicMs() + HOUR_MS;
     log.warn(EXPIRED, { why });
   }
@@ -212,8 +212,8 @@ const OTHER_SECRET =
   'millrace.cluster.secret has changed since the last start, so this node has another certificate authority. If that is a ' +
   "mistake, start it with the former secret. Otherwise give all nodes the new secret, and all clients what 'millrace ca show' prints.";
 const EXPIRED =
-  'the certificate of this node has expired, and only a cluster with a leader renews it; check the clock, and if no leader ' +
-  'can be elected without this node, start it once with millrace.cluster.secret';
+  'the certificate of this node has expired or is not valid yet, and only a cluster with a leader renews it; check the ' +
+  'clock, and if no leader can be elected without this node, start it once with millrace.cluster.secret';
 const NEW_HOSTS =
   'the certificate of this node lacks new hosts, and only a cluster with a leader renews it; if no leader can be elected ' +
   'without this node, start it once with millrace.cluster.secret';

@@ -205,6 +205,20 @@ test('a node without the secret says once that its certificate has expired, whil
   for (const warning of warnings) match(warning, /has expired.* once with millrace.cluster.secret/);
 });
 
+test('a node without the secret says what to do if its certificate is not valid yet', async (t) => {
+  await using seed = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
+  await once(seed, 'listening');
+  const { fire, moveClock, start, warnings } = setUp(
+    t,
+    `millrace.seeds=127.0.0.1:${(seed.address() as AddressInfo).port}`,
+  );
+  await start(SECRET);
+  await start();
+  moveClock(-2 * DAY_MS);
+  await fire();
+  match(warnings.join(), /not valid yet.* once with millrace.cluster.secret/);
+});
+
 test('a node that has run does not use its token again after it has lost its membership file', async (t) => {
   const meta = 'version=1\ncluster.id=4L6g3nShT-eMCtK--X86sw\nnode.id=1\ndirectory.id=bdZd3u_BTRuI7DXw33ZEeA\n';
   const lines = 'millrace.seeds=127.0.0.1:9093\nmillrace.join.token=abcdef.0123456789abcdef';
