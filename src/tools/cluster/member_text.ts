@@ -30,7 +30,9 @@ export function membersText(members: DescribeMembersResponse): string {
   const ofQuorums = quorums.length === 0 ? [] : ['', ...tableOf([['quorum', 'leader', 'voters'], ...quorums], [])];
   if (nodes.length === 0) {
     const unknown = `The node belongs to cluster ${clusterId}, but does not know its nodes yet.`;
-    return `${[unknown, 'It learns them when more than half of the voters run.', ...ofQuorums].join('\n')}\n`;
+    const advice =
+      'It learns them when more than half of the voters run. If they do, it may be no member: ask another node.';
+    return `${[unknown, advice, ...ofQuorums].join('\n')}\n`;
   }
   // A cluster that was not formed by seeds has no topology, and does not know when its nodes joined.
   const hasMembers = topologyVersion >= 0;
