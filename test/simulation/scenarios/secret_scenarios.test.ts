@@ -219,6 +219,20 @@ test('a formatted founder does not start beside a seed that has restarted and ha
   assert.match(cluster.run(twin).exits[0]?.reason ?? '', /exists already at first:/);
 });
 
+test('a founder that has missed its seed reports the other cluster once, when that seed is back', () => {
+  const cluster = new Cluster();
+  const twin = cluster.formatted('twin', ['node.id=2', SEEDS, SECRET], { noInitialControllers: false });
+  cluster.first.kill();
+  cluster.run(twin);
+  const reports = (): number => {
+    cluster.world.runFor(15_000);
+    return twin.log.lines.filter(({ message }) => message.includes('runs in another cluster')).length;
+  };
+  assert.equal(reports(), 0);
+  cluster.run(cluster.first);
+  assert.equal(reports(), 1);
+});
+
 test('a new node does not get the id of an unregistered broker that has replicas', () => {
   const cluster = new Cluster();
   const stranger = cluster.run(cluster.formatted('stranger', ['node.id=2', SEEDS, 'process.roles=broker']));

@@ -3,7 +3,7 @@ import type { Address } from '../../../config/address.ts';
 import { SEED_CALL_MS } from '../../../seeds/joiner/earlier_cluster.ts';
 import { controlClient } from '../../../client/node_clients.ts';
 import type { ClientPorts, Peers } from '../../../client/peers.ts';
-import { PROBE, type ProbeRequest } from '../../../protocol/schema/millrace/20000_probe.ts';
+import { PROBE, type ProbeRequest, type ProbeResponse } from '../../../protocol/schema/millrace/20000_probe.ts';
 
 export interface FirstSeedCallsOptions {
   readonly ports: ClientPorts;
@@ -16,6 +16,8 @@ export interface FirstSeedCallsOptions {
   readonly isFollowing: () => boolean;
   /** Returns when a member last fetched from this node, or -Infinity. */
   readonly lastFetchMs: (nodeId: number) => number;
+  /** Gets each response of another process. Gets null when a call fails, or none is needed. */
+  readonly heard: (response: ProbeResponse | null) => void;
 }
 
 /**
@@ -49,12 +51,14 @@ export class FirstSeedCalls {
 
   /** Probes the seed if that is due. Call it at `nextMs`, and when a leader has changed or stopped responding. */
   tick(nowMs: number): void {
-    const { isFollowing, lastFetchMs } = this.#options;
+    const { isFollowing, lastFetchMs, heard } = this.#options;
     this.#peers.tick(nowMs);
     this.#isFollowing = isFollowing();
-    if (this.#isFollowing || nowMs < this.#dueMs) return;
+    if (this.#isFollowing) return heard(null);
+    if (nowMs < this.#dueMs) return;
     this.#dueMs = lastFetchMs(this.#seedNodeId) + FETCH_PAUSE_MS_MAX;
     if (nowMs >= this.#dueMs) this.#call(nowMs);
+    else heard(null);
   }
 
   close(): void {
@@ -62,7 +66,7 @@ export class FirstSeedCalls {
   }
 
   #call(nowMs: number): void {
-    const { probe } = this.#options;
+    const { probe, heard } = this.#options;
     // Schedule the next probe now, because the response to this one triggers no `tick`.
     this.#dueMs = nowMs + SEED_CALL_MS;
     if (this.#isCalling) return;
@@ -76,10 +80,11 @@ export class FirstSeedCalls {
       (outcome) => {
         this.#isCalling = false;
         this.#silences = 'failure' in outcome && outcome.cause === 'silence' ? this.#silences + 1 : 0;
-        if ('failure' in outcome) return;
+        if ('failure' in outcome) return heard(null);
         const { instanceId, clusterId, nodeId } = outcome.response;
         this.#seedNodeId = clusterId === probe.clusterId ? nodeId : -1;
         if (instanceId === probe.instanceId) this.#dueMs = Infinity;
+        heard(instanceId === probe.instanceId ? null : outcome.response);
       },
       timeoutMs,
     );

@@ -36,6 +36,7 @@ import { describeMembers, withListedNodes, withLiveness } from './members_descri
 import { MembersLink } from './members_link.ts';
 import type { MembershipGroup } from './membership_group.ts';
 import { OwnDecommissioning } from './own_decommissioning.ts';
+import { RivalSeed } from './rival_seed.ts';
 import { RollCall, type DescribedQuorum } from './roll_call.ts';
 import { SeedCalls } from './seed_calls.ts';
 import { vouchingForThisMachine } from './token_creation.ts';
@@ -267,7 +268,8 @@ export class MembershipRequests {
   }
 
   #createFirstSeedCalls(seed: Address, link: MembersLink): FirstSeedCalls {
-    const { ports, config, metadata, group } = this.#options;
+    const { ports, config, directories, metadata, group, stalls } = this.#options;
+    const rival = group && new RivalSeed(seed, directories.clusterId, group, stalls);
     return new FirstSeedCalls({
       ports,
       nodeId: config.nodeId,
@@ -276,6 +278,7 @@ export class MembershipRequests {
       probe: link.probeRequest,
       isFollowing: () => metadata.member.isLed && group?.member.isFollowing !== false,
       lastFetchMs: (id) => group?.lastFetches.get(id) ?? -Infinity,
+      heard: (response) => rival?.check(response),
     });
   }
 

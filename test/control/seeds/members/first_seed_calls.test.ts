@@ -28,6 +28,7 @@ test('calls that are accepted but run out of time get more time', () => {
     probe: { instanceId: ZERO_UUID, clusterId: 'X', seeds: [], challenge: new Uint8Array(), proof: new Uint8Array() },
     isFollowing: () => false,
     lastFetchMs: () => -Infinity,
+    heard() {},
   });
   const tick = (): void => {
     calls.tick(clock.monotonicMs());
