@@ -2,16 +2,6 @@ import type { BatchMemory } from '../log/partition_log.ts';
 import type { CheckedFollower } from './end_probe.ts';
 import type { FetchedRecords } from './fetched_records.ts';
 
-/** A copy that began with an empty log, as of the leader's last response. */
-interface NewCopy {
-  readonly leaderEpoch: number;
-  readonly leaderHighWatermark: number;
-  /** Wall clock time, because the monotonic clock stops while a machine is suspended. */
-  readonly answeredMs: number;
-  /** The longest time between two responses. */
-  readonly pauseMsMax: number;
-}
-
 /**
  * Decides whether a follower may append to the end of its log.
  *
@@ -23,8 +13,11 @@ export class EndChecks {
   readonly #records: FetchedRecords;
   /** Where committed records were last cut off, as after an unclean election. Those before may differ from the leader's too. */
   #divergedEnd = -1;
-  /** Set while the log cannot need what the leader has removed, because that was gone before the copy began. */
-  #newCopy: NewCopy | null = null;
+  /**
+   * Where a copy that began with an empty log is complete: the leader's last high watermark. -1 for any other log. A new copy
+   * cannot need what the leader has removed, because that was gone before the copy began.
+   */
+  #newCopyEnd = -1;
   /** Epoch of the last leader whose log this one is known to continue. */
   #alignedEpoch = -1;
 
@@ -66,25 +59,16 @@ export class EndChecks {
    * any behind the end of this log, a batch whose delete horizon has passed follows (`last_expired_batch.ts`).
    */
   hasMissedDeletions(memory: BatchMemory, start: number, leaderHighWatermark: number): boolean {
-    const { logEndOffset, config } = this.#follower.log;
-    const isBehind = logEndOffset < leaderHighWatermark;
-    this.#newCopy = isBehind ? this.#continuedCopy(leaderHighWatermark) : null;
-    if (!isBehind || this.#newCopy !== null) return false;
+    const { logStartOffset, logEndOffset, config } = this.#follower.log;
+    const isNewCopy = logStartOffset === logEndOffset || logEndOffset < this.#newCopyEnd;
+    this.#newCopyEnd = isNewCopy ? leaderHighWatermark : -1;
+    if (isNewCopy || logEndOffset >= leaderHighWatermark) return false;
     return this.#records.hasExpiredBatch(memory, start, leaderHighWatermark, config.gapsAllowed);
   }
 
-  /** Returns the new copy that a response begins or continues, or null if the log does not count as one. */
-  #continuedCopy(leaderHighWatermark: number): NewCopy | null {
-    const { log, leaderEpoch, deleteRetentionMs } = this.#follower;
-    const answeredMs = this.#records.clock.wallMs();
-    if (log.logStartOffset === log.logEndOffset) return { leaderEpoch, leaderHighWatermark, answeredMs, pauseMsMax: 0 };
-    const copy = this.#newCopy;
-    // A quiet partition gets no further response after the one that completes its copy.
-    if (copy === null || log.logEndOffset >= copy.leaderHighWatermark) return null;
-    const pauseMsMax = Math.max(copy.pauseMsMax, answeredMs - copy.answeredMs);
-    // If a partition has moved away and back while this broker hung or was cut off, the shard sees only a new epoch.
-    if (leaderEpoch !== copy.leaderEpoch && pauseMsMax > deleteRetentionMs) return null;
-    return { leaderEpoch, leaderHighWatermark, answeredMs, pauseMsMax };
+  /** Notes that the replica may have been unassigned for a while, in which nobody kept tombstones and markers for it. */
+  doubtAssignment(): void {
+    this.#newCopyEnd = -1;
   }
 
   /** Whether the end needs an `EndProbe`. Any topic may have been compacted once. A replica that is in sync is never behind. */

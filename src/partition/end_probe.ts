@@ -9,7 +9,6 @@ export interface CheckedFollower {
   readonly lastFetchedEpoch: number;
   readonly highWatermark: number;
   readonly isElectable: boolean;
-  readonly deleteRetentionMs: number;
 }
 
 /**

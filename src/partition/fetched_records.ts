@@ -26,12 +26,12 @@ export class FetchedRecords {
   end = 0;
   /** Offset of the first record, which can be below the one that was fetched. */
   baseOffset = -1;
-  readonly clock: Pick<Clock, 'wallMs'>;
   readonly #kernels: Kernels;
+  readonly #clock: Pick<Clock, 'wallMs'>;
 
   constructor(kernels: Kernels, clock: Pick<Clock, 'wallMs'>) {
     this.#kernels = kernels;
-    this.clock = clock;
+    this.#clock = clock;
   }
 
   /**
@@ -83,7 +83,7 @@ export class FetchedRecords {
    * @param isCompacted if false, the topic may have been compacted earlier. Only a batch that no producer can write counts then.
    */
   hasExpiredBatch({ view }: BatchMemory, start: number, endOffset: number, isCompacted: boolean): boolean {
-    const nowMs = this.clock.wallMs();
+    const nowMs = this.#clock.wallMs();
     for (let at = start; at < this.end && baseOffsetOf(view, at) < endOffset; at += batchSizeAt(view, at, this.end)) {
       if (!batchIsPastHorizon(view, at, nowMs)) continue;
       const hasLostRecords = recordCountOf(view, at) <= batchLastOffset(view, at) - baseOffsetOf(view, at);

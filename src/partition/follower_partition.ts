@@ -64,8 +64,6 @@ export class FollowerPartition {
   hasOlderLeader = false;
   /** True while the partition is being reassigned. Other replicas can be deleted as soon as this one is in sync. */
   isMoving = false;
-  /** The topic's `delete.retention.ms` at the last change of the partition. */
-  deleteRetentionMs = Infinity;
   failure: LogFailure | null = null;
   /** True if the follower is in the shard's list of partitions that must commit in this turn. */
   isTouched = false;
@@ -87,6 +85,7 @@ export class FollowerPartition {
   #requestedLogStart = 0;
   /** Epoch of the leader whose response has led to the last truncation. */
   #cutEpoch = -1;
+  #partitionEpoch = -1;
   #resigned: (() => void) | null = null;
 
   /** @param isDurable true if records must be on stable storage before the leader hears that they are stored here */
@@ -113,6 +112,17 @@ export class FollowerPartition {
     log.producers.highWatermarkMoved(this.highWatermark);
     if (isDurable) this.syncBeforeFirstFetch();
     this.#publish();
+  }
+
+  /**
+   * Takes the epochs of the partition's latest state. A shard that has hung or was cut off skips the states in between. A move away
+   * and back takes at least two changes, of which the first raises the leader epoch.
+   */
+  assign(leaderEpoch: number, partitionEpoch: number): void {
+    const hasSkippedState = partitionEpoch > this.#partitionEpoch + 1;
+    if (hasSkippedState && leaderEpoch !== this.leaderEpoch) this.#endChecks.doubtAssignment();
+    this.leaderEpoch = leaderEpoch;
+    this.#partitionEpoch = partitionEpoch;
   }
 
   /** Waits for `retrySync` if a sync is due. The log can have unsynced records from a former leader or process. */

@@ -23,7 +23,6 @@ export class FollowerMachine implements FollowerHost {
   readonly events: string[] = [];
   /** Recovery points that control has not written yet. */
   readonly lowered: { readonly offset: number; readonly done: (isWritten: boolean) => void }[] = [];
-  wallMs = 5000;
 
   constructor(seed: number, isDurable = false, logConfig: Partial<LogConfig> = {}) {
     this.machine = new LogMachine(seed);
@@ -37,7 +36,7 @@ export class FollowerMachine implements FollowerHost {
       this.events.push(`published ${start} ${end} ${highWatermark} ${lastStable}`);
       this.machine.publish(this.log);
     };
-    const records = new FetchedRecords(simKernels, { wallMs: () => this.wallMs });
+    const records = new FetchedRecords(simKernels, { wallMs: () => 5000 });
     return new FollowerPartition(1, this.log, 9, 0, isDurable, { publish }, records, this);
   }
 

@@ -57,22 +57,24 @@ test('only a committed batch past its delete horizon replaces a compacted log, a
   }
 });
 
-test('a copy counts as new until it is complete, or may have been unassigned for delete.retention.ms', () => {
-  const startsOver = ({ highWatermark = 8, pauseMs = 0, leaderEpoch = 10 }): boolean => {
+test('a copy counts as new until it is complete, or may have been unassigned', () => {
+  const startsOver = ({ highWatermark = 8, partitionEpoch = 21, leaderEpoch = 10 }): boolean => {
     const shard = new FollowerMachine(1, false, { gapsAllowed: true });
     const expired = batchAt(8);
     viewOf(expired).setInt16(ATTRIBUTES_AT, DELETE_HORIZON_BIT);
     patchCrc(viewOf(expired), expired, 0, simKernels);
-    shard.follower.deleteRetentionMs = 1000;
-    shard.take([batchAt(0)], { highWatermark });
-    shard.wallMs += pauseMs;
-    // This response has waited in the socket.
-    shard.take([batchAt(2)], { highWatermark });
-    shard.follower.leaderEpoch = leaderEpoch;
+    shard.follower.assign(9, 20);
+    shard.take([batchAt(0), batchAt(2)], { highWatermark });
+    shard.follower.assign(leaderEpoch, partitionEpoch);
     shard.take([expired], { highWatermark: 10 });
     return shard.events.includes('outdated');
   };
-  const cases = [{ highWatermark: 4 }, { pauseMs: 1001 }, { pauseMs: 999 }, { pauseMs: 1001, leaderEpoch: 9 }];
+  const cases = [
+    { highWatermark: 4 },
+    { partitionEpoch: 22 },
+    { partitionEpoch: 21 },
+    { partitionEpoch: 22, leaderEpoch: 9 },
+  ];
   assert.deepEqual(cases.map(startsOver), [true, true, false, false]);
 });
 

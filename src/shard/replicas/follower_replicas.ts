@@ -71,15 +71,12 @@ export class FollowerReplicas implements FollowerHost {
         this.#records,
         this,
       );
-    } else {
-      if (replica.follower.leaderEpoch !== leaderEpoch) this.#removals.unblocked(replica.follower);
-      replica.follower.leaderEpoch = leaderEpoch;
-      replica.follower.segmentsChanged();
-    }
+    } else if (replica.follower.leaderEpoch !== leaderEpoch) this.#removals.unblocked(replica.follower);
+    replica.follower.assign(leaderEpoch, leadership.partitionEpoch);
+    if (!isNew) replica.follower.segmentsChanged();
     replica.follower.isElectable = isr.includes(nodeId) || eligibleLeaderReplicas.includes(nodeId);
     replica.follower.hasOlderLeader = leadership.hasOlderLeader === true;
     replica.follower.isMoving = leadership.isMoving === true;
-    replica.follower.deleteRetentionMs = replica.topicConfig.deleteRetentionMs;
     if (isNew && replica.follower.isMoving) replica.follower.syncBeforeFirstFetch();
     // An unfinished copy can be elected as the longest log, which ends the move too. `LogUpkeep` notices a failed sync.
     if (leadership.leader < 0 && replica.follower.isMoving) replica.log!.flush(() => {});
