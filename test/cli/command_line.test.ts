@@ -266,6 +266,11 @@ test('a start with --secure is refused for each slip', async () => {
   equal((await run(['start', '--secure'])).request.kind, 'start');
 });
 
+test('no override turns --secure off', async () => {
+  const { said } = await run('config show -o millrace.secure=false --secure --seeds 127.0.0.1:9093'.split(' '));
+  match(said, /^millrace\.secure ?= ?true/m);
+});
+
 test('a second start file gets a warning, because only one is read', async () => {
   for (const line of ['--config a --config=b', '-ca -c b', 'start a -c b', 'config check -c a b']) {
     match((await run(line.split(' '))).complained, /^warning: only one of the files (?:a, b|b, a) is read/, line);

@@ -40,8 +40,9 @@ export function startOptionsOf(options: ParsedStartOptions, file?: string): Star
   if (options.dataDir !== undefined) entries.push(entry('log.dirs', options.dataDir, '--data-dir'));
   if (options.shards !== undefined) entries.push(entry('millrace.shards', String(options.shards), '--shards'));
   if (options.seeds !== undefined) entries.push(entry('millrace.seeds', options.seeds, '--seeds'));
-  if (options.secure === true) entries.push(entry('millrace.secure', 'true', '--secure'));
   entries.push(...(options.override ?? []));
+  // This comes last, so that an override left in a script cannot open the node.
+  if (options.secure === true) entries.push(entry('millrace.secure', 'true', '--secure'));
   return {
     file: options.config ?? file ?? null,
     port: options.port ?? null,
