@@ -6,12 +6,12 @@ import type { Command } from 'commander';
  */
 export function optionHint(option: string, program: Command, args: readonly string[]): string | null {
   const path = commandPath(program, args);
-  const command = path.at(-1);
-  if (command === undefined) return null;
+  const command = path.at(-1) ?? program;
   const name = path.map((one) => one.name()).join(' ');
   const has = (flag: string): boolean => command.options.some(({ short, long }) => flag === short || flag === long);
   const isSwitch = command.options.some(({ long, required, optional }) => long === option && !required && !optional);
   if (isSwitch && args.some((one) => one.startsWith(`${option}=`))) return 'write it without a value, or leave it out';
+  if (command === program) return null;
   if (has(option)) return `write it after '${name}'`;
 
   const verb = command.commands.find((one) => args.includes(`--${one.name()}`));
