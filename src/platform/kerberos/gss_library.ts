@@ -24,7 +24,7 @@ const PARAMETERS = {
   gss_display_name: 'void *name, _Out_ gss_buffer *text, void *type',
   gss_release_name: '_Inout_ void **name',
   gss_acquire_cred_from:
-    'void *name, uint32_t seconds, gss_oid_set *mechanisms, int usage, gss_store *store, _Out_ void **credential, void *actual, void *granted',
+    'void *name, uint32_t seconds, gss_oid_set *mechanisms, int usage, gss_store *store, _Out_ void **credential, void *actual, _Out_ uint32_t *granted',
   gss_release_cred: '_Inout_ void **credential',
   gss_accept_sec_context:
     '_Inout_ void **context, void *credential, gss_buffer *input, void *bindings, _Out_ void **client, void *mechanism, _Out_ gss_buffer *output, void *flags, void *granted, void *delegated',

@@ -198,7 +198,11 @@ async function acquireTickets(client: KerberosClient, credential: Out<Handle>): 
   const { principal, keytab } = client;
   if (client.usesTicketCache) {
     try {
-      return await acquire(principal, GSS_C_INITIATE, { ccache: client.ticketCache }, credential);
+      const leftSeconds: Out<number> = [0];
+      await acquire(principal, GSS_C_INITIATE, { ccache: client.ticketCache }, credential, leftSeconds);
+      // The library also returns tickets that have expired. Java takes the keytab then.
+      if (leftSeconds[0] > 0 || !client.usesKeytab) return;
+      library().release('gss_release_cred', credential);
     } catch (error) {
       if (!client.usesKeytab) throw error;
     }
@@ -236,20 +240,32 @@ function countClockJumps(): number {
   return ++clockJumps;
 }
 
-async function acquire(principal: string | null, usage: number, store: Store, credential: Out<Handle>): Promise<void> {
+async function acquire(
+  principal: string | null,
+  usage: number,
+  store: Store,
+  credential: Out<Handle>,
+  leftSeconds?: Out<number>,
+): Promise<void> {
   const name = principalName(principal);
   try {
-    await library().callInPool('gss_acquire_cred_from', ...acquiring(name, usage, store, credential));
+    await library().callInPool('gss_acquire_cred_from', ...acquiring(name, usage, store, credential, leftSeconds));
   } finally {
     library().release('gss_release_name', name);
   }
 }
 
 /** Returns the arguments of `gss_acquire_cred_from`. */
-function acquiring(name: Out<Handle>, usage: number, store: Store, credential: Out<Handle>): unknown[] {
+function acquiring(
+  name: Out<Handle>,
+  usage: number,
+  store: Store,
+  credential: Out<Handle>,
+  leftSeconds?: Out<number>,
+): unknown[] {
   const elements = Object.entries(store).flatMap(([key, value]) => (value === null ? [] : [{ key, value }]));
   const entries = elements.length === 0 ? null : { count: elements.length, elements };
-  return [name[0], 0, { count: 1, elements: KERBEROS_5 }, usage, entries, credential, null, null];
+  return [name[0], 0, { count: 1, elements: KERBEROS_5 }, usage, entries, credential, null, leftSeconds ?? null];
 }
 
 function serviceStore({ keytab }: KerberosKeys): Store {

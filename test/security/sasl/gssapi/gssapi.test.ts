@@ -1,7 +1,9 @@
 /** Both sides of GSSAPI, with the system's library and a real KDC. */
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout } from 'node:timers/promises';
 import { KerberosFailure } from '../../../../src/port/kerberos.ts';
 import { checkGssapi, gssapiClient, gssapiServer } from '../../../../src/security/sasl/gssapi/gssapi.ts';
 import type { ClientExchange, ServerExchange } from '../../../../src/security/sasl/mechanism.ts';
@@ -44,6 +46,17 @@ describe('GSSAPI', { skip: skipKdc }, () => {
     assert.equal(await logIn(client({ ...cache, ...kdc.options('alice') }), server()), 'User:alice');
     kdc.kinit('carol');
     assert.equal(await logIn(client(cache), server()), 'User:carol');
+  });
+
+  test('a client needs its keytab only once its ticket cache has expired', async () => {
+    const ticketCache = `${kdc.directory}/short`;
+    const both = { useTicketCache: 'true', ticketCache, ...kdc.options('alice') };
+    kdc.kinit('alice', '-c', ticketCache);
+    assert.equal(await logIn(client({ ...both, keyTab: kdc.keytab('missing') }), server()), 'User:alice');
+    kdc.kinit('alice', '-c', ticketCache, '-l', '1s');
+    while (spawnSync('/usr/bin/klist', ['-s', ticketCache]).status === 0) await setTimeout(100);
+    assert.match(await logIn(client({ ...both, keyTab: kdc.keytab('missing') }), server()), /^client: .*credentials/i);
+    assert.equal(await logIn(client(both), server()), 'User:alice');
   });
 
   test('the rules name the user, and a principal without a rule is refused', async () => {

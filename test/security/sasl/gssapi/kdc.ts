@@ -56,8 +56,8 @@ export class Kdc implements AsyncDisposable {
   }
 
   /** Puts a ticket into the default cache. */
-  kinit(principal: string): void {
-    this.#run('/usr/bin/kinit', ['-k', '-t', this.keytab(principal), principal]);
+  kinit(principal: string, ...options: readonly string[]): void {
+    this.#run('/usr/bin/kinit', [...options, '-k', '-t', this.keytab(principal), principal]);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
