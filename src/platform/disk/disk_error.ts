@@ -1,3 +1,4 @@
+import { constants } from 'node:os';
 import { DiskError } from '../../port/disk.ts';
 import { isError } from '../thrown_values.ts';
 
@@ -7,5 +8,11 @@ import { isError } from '../thrown_values.ts';
 export function diskErrorOf(error: unknown, operation: string, path: string): DiskError {
   const { code, errno } = error as NodeJS.ErrnoException;
   if (!isError(error) || typeof errno !== 'number' || code === undefined) throw error;
-  return new DiskError(code, operation, path);
+  return new DiskError(nameOf(code, errno), operation, path);
+}
+
+/** libuv has no name for some errors, such as EDQUOT and ESTALE. Node then says `UNKNOWN` or `Unknown system error -122`. */
+function nameOf(code: string, errno: number): string {
+  if (!/^unknown/i.test(code)) return code;
+  return Object.entries(constants.errno).find(([, number]) => number === -errno)?.[0] ?? code;
 }
