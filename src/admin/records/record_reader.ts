@@ -222,6 +222,7 @@ export class RecordReader implements Disposable {
     }
     this.#options.warn?.(cutWarning(partitionName(range), cut));
     [range.offset, range.lastEpoch, range.trail] = [cut.offset, cut.lastEpoch, cut.trail];
+    this.#reportMove(range);
   }
 
   async #skipDeleted(leaderId: number, ranges: readonly ReadRange[]): Promise<void> {
@@ -242,9 +243,13 @@ export class RecordReader implements Disposable {
       this.#options.warn?.(deletionWarning(name, range.offset, offset));
       enterEpoch(range, epochs.get(name) ?? -1);
       range.offset = offset;
-      // A group must commit the new position even if no record follows.
-      this.#ready.push(new FetchedRecords(range, NO_RECORDS, this.#cluster.options.kernels));
+      this.#reportMove(range);
     }
+  }
+
+  /** Yields the range without records, because a group must commit its new position even if none follows. */
+  #reportMove(range: ReadRange): void {
+    this.#ready.push(new FetchedRecords(range, NO_RECORDS, this.#cluster.options.kernels));
   }
 }
 

@@ -70,7 +70,7 @@ test('warns once if a quota leaves one response after another empty', async () =
   match(warnings[0]!, /raise consumer_byte_rate/);
 });
 
-test('notices a second cut of the log before any new record', async () => {
+test('reports each cut of the log, even before any new record', async () => {
   const end = new AbortController();
   const cuts = [10, 5];
   const fork = {
@@ -88,7 +88,7 @@ test('notices a second cut of the log before any new record', async () => {
   };
   const range = { topic: 't', partition: 0, offset: 15, lastEpoch: 0, endOffset: Infinity };
   using reader = new RecordReader({ fork: () => fork } as unknown as ClusterClient, [range], { signal: end.signal });
-  await Array.fromAsync(reader);
+  deepEqual(await Array.fromAsync(reader, (records) => records.range.offset), [10, 5]);
   equal(range.offset, 5);
 });
 
