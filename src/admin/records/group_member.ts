@@ -277,8 +277,7 @@ export class GroupMember {
 
   /** Returns null if the member must try again. */
   async #joinOnce(cluster: ClusterClient, nodeId: number): Promise<TopicPartition[] | null> {
-    const metadata = encode(consumerProtocolSubscription, { topics: [...this.#topicIds.keys()] });
-    const protocols = ASSIGNORS.map((name) => ({ name, metadata }));
+    const protocols = ASSIGNORS.map((name) => ({ name, metadata: subscriptionOf(name, [...this.#topicIds.keys()]) }));
     const request = { ...this.#identity, ...TIMEOUTS, protocolType: 'consumer', protocols };
     const joined = await cluster.ask(nodeId, JOIN_GROUP, request, TIMEOUTS.rebalanceTimeoutMs);
     if (joined.errorCode === ErrorCode.INCONSISTENT_GROUP_PROTOCOL) {
@@ -486,10 +485,23 @@ function isUnstable({ errorCode }: Rejectable): boolean {
   return errorCode === ErrorCode.UNSTABLE_OFFSET_COMMIT;
 }
 
-function encode<Body extends Fields>(message: Message<Body>, body: Encodable<Message<Body>>): Uint8Array {
+/**
+ * Encodes a subscription that every leader can read. kafka-go leaves its group if it finds fields beyond those of version 0.
+ * librdkafka crashes on version 0 with `cooperative-sticky`, which kafka-go does not offer.
+ */
+function subscriptionOf(assignor: string, topics: string[]): Uint8Array {
+  const version = assignor === 'cooperative-sticky' ? consumerProtocolSubscription.maxVersion : 0;
+  return encode(consumerProtocolSubscription, { topics }, version);
+}
+
+function encode<Body extends Fields>(
+  message: Message<Body>,
+  body: Encodable<Message<Body>>,
+  version = message.maxVersion,
+): Uint8Array {
   const writer = growingWriter();
-  writer.int16(message.maxVersion);
-  codecOf(message).encode(writer, message.maxVersion, body);
+  writer.int16(version);
+  codecOf(message).encode(writer, version, body);
   return writer.written();
 }
 

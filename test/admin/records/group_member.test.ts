@@ -471,3 +471,15 @@ test('a member commits although another broker hangs', async () => {
   member.mark({ topic: 't', partition: 0, offset: 1 });
   deepEqual(await member.commit(), true);
 });
+
+test('subscribes in version 0 for kafka-go, but not with the cooperative assignor', async () => {
+  const interruption = new AbortController();
+  const versions: Record<string, number> = {};
+  const cluster = clusterWith(({ protocols }: { protocols: { name: string; metadata: Uint8Array }[] }) => {
+    for (const { name, metadata } of protocols) versions[name] = metadata[1]!;
+    interruption.abort();
+    return { errorCode: ErrorCode.MEMBER_ID_REQUIRED, memberId: 'm' };
+  });
+  await new GroupMember(cluster, 'g', [TOPIC], 0).join(interruption.signal);
+  deepEqual(versions, { range: 0, roundrobin: 0, 'cooperative-sticky': 3 });
+});
