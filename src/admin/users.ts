@@ -95,7 +95,18 @@ export async function deleteUser(cluster: ClusterClient, name: string): Promise<
     return { errorCode: isAtomic ? ErrorCode.DUPLICATE_RESOURCE : ErrorCode.NONE };
   });
   accepted(last, `user ${name}`);
+  await cluster.retrying(() => checkGone(cluster, name));
   return { name };
+}
+
+/** A snapshot of Apache Kafka can lack users that the brokers have. A controller that has loaded it deletes nothing. */
+async function checkGone(cluster: ClusterClient, name: string): Promise<void> {
+  if ((await findUser(cluster, name)) === null) return;
+  throw new AdminError(
+    'unavailable',
+    `a broker still admits user ${name}; its metadata is old, or the controller has forgotten the user. ` +
+      'If "millrace user list" keeps showing the user, store it with "millrace admin set-passwords", and delete it again',
+  );
 }
 
 /** Sends the changes of one user. */

@@ -3,6 +3,8 @@ import { test } from 'node:test';
 import { deleteUser, setPassword } from '../../src/admin/users.ts';
 import { ErrorCode } from '../../src/protocol/errors.ts';
 
+const retrying = (work: () => unknown): unknown => work();
+
 test('a password that was typed in another encoding is not stored', async () => {
   await rejects(setPassword(null as never, 'alice', Buffer.from('äöü', 'latin1').toString()), /UTF-8/);
 });
@@ -32,8 +34,13 @@ test('under a controller of Kafka, a change that stops between the mechanisms sa
 
 test('under a controller of Kafka, a user with only the weaker credential is deleted', async () => {
   const missing = { errorCode: ErrorCode.RESOURCE_NOT_FOUND };
-  const results = [{ errorCode: 0, credentialInfos: [] }, missing, missing, { errorCode: 0 }];
-  const cluster = { askAny: () => ({ errorCode: 0, results: [results.shift()] }) };
+  const results = [{ errorCode: 0, credentialInfos: [] }, missing, missing, { errorCode: 0 }, missing];
+  const cluster = { retrying, askAny: () => ({ errorCode: 0, results: [results.shift()] }) };
   await deleteUser(cluster as never, 'alice');
   deepEqual(results, []);
+});
+
+test('a deletion fails if the broker keeps the user', async () => {
+  const cluster = { retrying, askAny: () => ({ errorCode: 0, results: [{ errorCode: 0, credentialInfos: [] }] }) };
+  await rejects(deleteUser(cluster as never, 'alice'), /still admits user alice/);
 });
