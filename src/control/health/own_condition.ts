@@ -90,9 +90,7 @@ export class OwnCondition {
     const whyNoVote = this.#whyVoteIsUseless();
     if (whyNoVote !== null) return `cannot vote, because ${whyNoVote}`;
     const lostId = this.#lostMemberVote(nowMs);
-    if (lostId !== null) {
-      return `misses the vote of node ${lostId} among the members; if its metadata disk is lost, run 'millrace leave --node ${lostId}'`;
-    }
+    if (lostId !== null) return missesVoteOf(lostId);
     const candidate = this.#nextVoter();
     if (candidate !== null) return `waits for node ${candidate} to become a voter`;
     if (this.#awaitsSeeds) return 'waits for more seeds to join; start them, or take them out of its millrace.seeds';
@@ -110,7 +108,7 @@ export class OwnCondition {
     const { stalls } = this.#foundation;
     const node = this.#isInQuorums(nowMs) ? this.#lostMemberVote(nowMs) : null;
     if (node === null) stalls.clear(LOST_VOTE);
-    else stalls.report(LOST_VOTE, LOST_VOTE, { node });
+    else stalls.report(LOST_VOTE, `this node ${missesVoteOf(node)}`, { node });
   }
 
   get #isBroker(): boolean {
@@ -142,6 +140,9 @@ export class OwnCondition {
     const vote = voters.find(({ id }) => id === self.id);
     if (vote === undefined) return null;
     if (!this.#config.roles.includes('controller')) {
+      if (!isSameReplica(vote, self)) {
+        return 'it is a broker with the id of a controller; remove the vote only if that controller is gone';
+      }
       // A member would get its vote back.
       const remedy =
         this.#config.joining === null ? 'remove its vote' : `remove it with 'millrace leave --node ${self.id}'`;
@@ -151,17 +152,21 @@ export class OwnCondition {
     return "its vote belongs to another disk; remove and add it with 'millrace cluster voters'";
   }
 
-  /** Returns a node whose vote among the members belongs to a disk that does not follow the metadata, or null. */
+  /** Returns a node whose vote among the members belongs to a disk that does not follow both quorums, or null. */
   #lostMemberVote(nowMs: number): number | null {
     const { metadata, membershipGroup } = this.#foundation;
-    const following = metadata.member.consensus.replicaStates?.observers.filter(
-      ({ lastFetchMs }) => nowMs - (lastFetchMs ?? -Infinity) <= OUT_OF_TOUCH_MS,
-    );
+    const follows = ({ lastFetchMs }: { readonly lastFetchMs: number | null }): boolean =>
+      nowMs - (lastFetchMs ?? -Infinity) <= OUT_OF_TOUCH_MS;
+    // Only the leader of a quorum knows who follows it. A node that runs only as a broker follows only the metadata.
+    const followers = [
+      metadata.member.consensus.replicaStates?.observers.filter(follows),
+      membershipGroup?.member.consensus.replicaStates?.voters.filter(follows),
+    ];
     const lost = membershipGroup?.member.files.voters.find((vote) => {
       const voter = metadata.log.voters.find(({ id }) => id === vote.id);
       if (voter !== undefined) return !isSameReplica(voter, vote);
-      // Only the leader knows the observers.
-      return following !== undefined && !following.some(({ replica }) => isSameReplica(replica, vote));
+      if (isSameReplica(vote, metadata.log.self)) return false;
+      return followers.some((ofQuorum) => ofQuorum?.every(({ replica }) => !isSameReplica(replica, vote)));
     });
     return lost?.id ?? null;
   }
@@ -258,6 +263,11 @@ export class OwnCondition {
   }
 }
 
+/** The id is a part of the text, because the console shows a stall without its fields. */
+const missesVoteOf = (nodeId: number): string =>
+  `misses the vote of node ${nodeId} among the members; start that node as a controller, or if its metadata disk is lost, ` +
+  `run 'millrace leave --node ${nodeId}'`;
+
 const isCaughtUp = ({ isLed, consensus }: QuorumMember): boolean => isLed && consensus.isCaughtUp;
 
 const PHASES: Readonly<Record<Phase, NodePhase>> = {
@@ -284,6 +294,4 @@ const BROKER_STATES: Readonly<Record<NodePhase, number>> = {
   stopping: 7,
 };
 const PENDING_SHUTDOWN = 6;
-const LOST_VOTE =
-  'the vote of a node is missing among the members; start the node, or if its metadata disk is lost, remove it with ' +
-  'millrace leave --node ID';
+const LOST_VOTE = 'lost vote';

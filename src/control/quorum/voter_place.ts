@@ -29,6 +29,11 @@ export class VoterPlace {
     const addition = `millrace cluster voters add ${this.#self.id} --listener NAME://HOST:PORT`;
     if (!roles.includes('controller')) {
       if (known === undefined) return;
+      if (!isSameReplica(known, this.#self)) {
+        return this.#warn('this broker has the id of a voting controller with another disk', {
+          advice: `if that controller runs, keep its vote, and drain this broker to one with an id of its own; otherwise use ${removal}`,
+        });
+      }
       this.#warn('this broker is a voter of the metadata quorum, but cannot vote, because it is no controller', {
         advice:
           joining === null

@@ -22,6 +22,7 @@ function conditionOf(
     role = 'controller',
     memberVote = { id: 3, directoryId: 'old' },
     observers = [] as object[],
+    memberFetchMs = 0,
   } = {},
 ): OwnCondition {
   const files = {
@@ -29,11 +30,12 @@ function conditionOf(
     self: { id: nodeId, directoryId },
     voters: idsTo(voters).map((id) => ({ id, directoryId: 'old' })),
   };
+  const progress = [{ replica: memberVote, lastFetchMs: memberFetchMs }];
   const member = {
     isLed: true,
     currentMs: 0,
     diskBusySinceMs,
-    consensus: { isCaughtUp: true, replicaStates: nodeId === 1 ? { observers } : null },
+    consensus: { isCaughtUp: true, replicaStates: nodeId === 1 ? { observers, voters: progress } : null },
     leadership: { leaderId: 1 },
     files,
   };
@@ -130,4 +132,22 @@ test('a restart waits for a node that follows, but cannot use its vote', () => {
   match(ailmentOf(3, 3, { role: 'broker' }), /^cannot vote, because it is no controller.*millrace leave/);
   equal(ailmentOf(4, 3, { directoryId: 'new' }), '');
   equal(ailmentOf(4, 3, { role: 'broker' }), '');
+});
+
+test('a restart waits for a voter among the members that follows only the metadata', () => {
+  const memberVote = { id: 4, directoryId: 'old' };
+  const observers = [{ replica: memberVote, lastFetchMs: 0 }];
+  equal(ailmentOf(1, 3, { memberVote, observers, memberFetchMs: -4000 }), '');
+  match(ailmentOf(1, 3, { memberVote, observers, memberFetchMs: -4001 }), /^misses the vote of node 4/);
+});
+
+test('the stall of a lost vote names its node without the fields', () => {
+  const messages: string[] = [];
+  const stalls = { report: (_: string, message: string) => messages.push(message) };
+  conditionOf(2, 3, { stalls, memberVote: { id: 3, directoryId: 'lost' } }).reportLostVote(0);
+  match(messages.join(), /leave --node 3/);
+});
+
+test('a broker does not take the vote of another disk for its own', () => {
+  match(ailmentOf(3, 3, { role: 'broker', directoryId: 'new' }), /only if that controller is gone/);
 });

@@ -1,4 +1,4 @@
-import { deepEqual } from 'node:assert/strict';
+import { deepEqual, match } from 'node:assert/strict';
 import { test } from 'node:test';
 import { Stalls } from '../../../src/base/stalls.ts';
 import type { NodeRole } from '../../../src/config/node_config.ts';
@@ -54,4 +54,8 @@ test('a node says once how to correct its place among the voters', () => {
     'this broker is a voter of the metadata quorum, but cannot vote, because it is no controller: ' +
       '{"advice":"remove the vote with millrace cluster voters remove 1"}',
   ]);
+});
+
+test('a broker with the id of a controller does not ask to remove a vote that works', () => {
+  match(told('broker', [OTHER, LOST]).join(), /if that controller runs, keep its vote/);
 });
