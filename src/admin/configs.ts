@@ -164,7 +164,11 @@ function clientAuthWarnings({ set = {}, unset = [] }: ConfigChange, present: rea
   return tlsListeners(present, ['sasl_ssl'])
     .map((listener) => `listener.name.${listener}.ssl.client.auth`)
     .filter((own) => !names.has(own))
-    .map((own) => `a listener with SASL ignores ssl.client.auth; set ${own} with 'millrace broker alter'`);
+    .map(
+      (own) =>
+        `a listener with SASL ignores ssl.client.auth; set ${own} with 'millrace broker alter'. ` +
+        'On a listener between nodes, that locks out nodes without a trusted certificate for clientAuth',
+    );
 }
 
 /** Warns of configs for TLS and logins that Apache Kafka stores but does not apply. A listener would go on admitting the same clients. */
@@ -192,13 +196,19 @@ async function overrideWarnings(
   set: readonly string[],
   unset: readonly string[],
 ): Promise<string[]> {
-  const ofBroker = async (nodeId: number): Promise<string[]> =>
-    (await describeConfigs(cluster, { nodeId }))
-      .filter(
-        ({ name, source }) =>
-          (source === 'broker' && set.includes(name)) || (OF_ONE_BROKER.has(source) && unset.includes(name)),
-      )
-      .map(({ name }) => `broker ${nodeId} keeps its own ${name}, which overrides the default`);
+  const ofBroker = async (nodeId: number): Promise<string[]> => {
+    const resources = [{ ...resourceOf({ nodeId }), configurationKeys: null }];
+    const { results } = await cluster.ask(nodeId, DESCRIBE, { resources, includeSynonyms: true });
+    return accepted(results[0]!, ownerText({ nodeId })).configs.flatMap(({ name, configSource, synonyms }) => {
+      const source = SOURCES[configSource] ?? 'unknown';
+      if ((source === 'broker' && set.includes(name)) || (OF_ONE_BROKER.has(source) && unset.includes(name))) {
+        return `broker ${nodeId} keeps its own ${name}, which overrides the default`;
+      }
+      if (source !== 'cluster' || !unset.includes(name)) return [];
+      const hidden = synonyms.find((synonym) => SOURCES[synonym.source] === 'static');
+      return hidden === undefined ? [] : `broker ${nodeId} goes back to ${hidden.name} of its start file`;
+    });
+  };
   const gathered = await orFailure(gatherFromBrokers(cluster, ofBroker));
   return gathered instanceof AdminError ? [] : gathered.answers.flat();
 }

@@ -78,7 +78,10 @@ test('a change of TLS or logins warns of what Apache Kafka stores but ignores', 
 });
 
 /** A cluster whose only broker lists these configs. */
-function listing(...configs: { name: string; value?: string; configSource?: number }[]): ClusterClient {
+function listing(
+  ...configs: { name: string; value?: string; configSource?: number; synonyms?: object[] }[]
+): ClusterClient {
+  for (const config of configs) config.synonyms ??= [];
   const cluster = {
     learn() {},
     anyBroker: () => 1,
@@ -114,6 +117,17 @@ test('a demand for certificates warns of a listener with SASL, which ignores it'
   deepEqual((await warningsOf({ 'ssl.client.auth': 'required' })).join().match(/listener\.\S+/g), [own]);
   deepEqual(await warningsOf({ 'ssl.client.auth': 'required', [own]: 'required' }), []);
   deepEqual(await warningsOf({ 'ssl.client.auth': 'none' }), []);
+  match((await warningsOf({ 'ssl.client.auth': 'required' })).join(), /locks out nodes.*clientAuth/);
+});
+
+test('unsetting a default warns of a start file whose value returns', async () => {
+  const name = 'log.retention.ms';
+  const warningsWith = async (source: number) => {
+    const cluster = listing({ name, configSource: 3, synonyms: [{ name: 'log.retention.hours', source }] });
+    return (await alterConfigs(cluster, { nodeId: null }, { unset: [name] })).warnings;
+  };
+  deepEqual(await warningsWith(4), ['broker 1 goes back to log.retention.hours of its start file']);
+  deepEqual(await warningsWith(5), []);
 });
 
 /** A cluster with the partition t-0, whose active controller is node 9. */
