@@ -45,6 +45,8 @@ export async function readRecord(
     });
     if (record !== null) return record;
   }
+  // The signal ends the reader without an error.
+  signal.throwIfAborted();
   throw new AdminError(
     'not-found',
     `${subject} has no record: it was deleted, compacted or aborted, or ends a transaction`,
