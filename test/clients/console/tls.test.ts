@@ -67,6 +67,21 @@ describe('the console of a broker with TLS', { skip }, () => {
     equal(await own.page.locator('.toast').count(), 1);
   });
 
+  test('a command has numbers and headers in a form that it accepts', async () => {
+    await ui.visit('topics');
+    await ui.press('Create topic');
+    await ui.fill({ Name: 'forms' });
+    await ui.finish('Create');
+    await ui.press('Delete records');
+    await ui.fill({ Records: ['offset'], Offset: '1e1' });
+    await ui.see('--before-offset 10');
+    await ui.finish('Close');
+    await ui.press('Produce');
+    await ui.fill({ Headers: 'a=\ufffd' });
+    await ui.see('produce forms --json');
+    await ui.finish('Close');
+  });
+
   test('pasted certificates keep their line breaks', async () => {
     const pasted = '# revoked: -----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----';
     await ui.visit('broker?id=1&tab=settings&filter=ssl.truststore.certificates');

@@ -13,7 +13,7 @@ import type { TopicPartition } from '../../../admin/shapes/topics.ts';
 import { Change, requireAll } from '../../parts/change.tsx';
 import type { CommandLine } from '../../parts/command.tsx';
 import { Opens } from '../../parts/dialog.tsx';
-import { Choice, Field, useForm } from '../../parts/fields.tsx';
+import { Choice, Field, numberIn, useForm } from '../../parts/fields.tsx';
 import { Empty, Meter, Notice, Warnings } from '../../parts/layout.tsx';
 import { type Column, Excerpt, figure, List } from '../../parts/table.tsx';
 import { bytes, Name, UNKNOWN } from '../../parts/text.tsx';
@@ -113,7 +113,7 @@ export function ChangeReplication({ topic, present }: { topic: string; present: 
     <Move
       title={`Change the replication of ${topic}`}
       goal={{ kind: 'replication-factor', topic, replicationFactor: Number(factor) }}
-      command={{ verb: 'topic alter', operands: [topic], options: { 'replication-factor': factor } }}
+      command={{ verb: 'topic alter', operands: [topic], options: { 'replication-factor': numberIn(factor) ?? '' } }}
     >
       <Field label="Replication factor" type="number" min={1} required {...bind('factor')} />
     </Move>

@@ -4,7 +4,16 @@ import { portableMoment } from '../../../admin/moments.ts';
 import type { GroupOffsets, ResetPlan, ResetRequest } from '../../../admin/shapes/groups.ts';
 import { countText } from '../../../base/figures.ts';
 import { Change } from '../../parts/change.tsx';
-import { Choice, Field, momentIn, MomentField, PartitionsField, partitionsIn, useForm } from '../../parts/fields.tsx';
+import {
+  Choice,
+  Field,
+  momentIn,
+  MomentField,
+  numberIn,
+  PartitionsField,
+  partitionsIn,
+  useForm,
+} from '../../parts/fields.tsx';
 import { Notice, Warnings } from '../../parts/layout.tsx';
 import { type Column, Excerpt, figure } from '../../parts/table.tsx';
 import { count, digits, Name, UNKNOWN } from '../../parts/text.tsx';
@@ -51,7 +60,12 @@ export function ResetOffsets(given: { id?: string; topic?: string; partition?: n
       to: target(),
       topics: topic ? [{ topic, partitions }] : undefined,
     } satisfies ResetRequest);
-  const values = { ...form, time: portableMoment(form.time) };
+  const values = {
+    ...form,
+    time: portableMoment(form.time),
+    offset: numberIn(form.offset) ?? '',
+    shift: numberIn(form.shift) ?? '',
+  };
   const options = {
     [kind === 'shift' ? 'shift-by' : `to-${kind}`]: kind === 'earliest' || kind === 'latest' || values[kind],
     topic: topic !== '' && (partitions ? `${topic}:${partitions.join()}` : topic),

@@ -49,10 +49,11 @@ function recordOf(form: typeof BLANK): Omit<NewRecord, 'topic'> {
 /** One line of text needs only options. A JSON line can say everything else. */
 function commandOf(form: typeof BLANK): Pick<CommandLine, 'input' | 'options'> {
   const { key, value, keyForm, valueForm } = form;
-  if (keyForm === 'text' && valueForm === 'text' && !/[\p{C}\ufffd]/u.test(key + value)) {
+  const header = linesOf(form.headers);
+  if (keyForm === 'text' && valueForm === 'text' && !/[\p{C}\ufffd]/u.test(key + value + header.join())) {
     return {
       input: value,
-      options: { key: key || undefined, header: linesOf(form.headers), partition: numberIn(form.partition) },
+      options: { key: key || undefined, header, partition: numberIn(form.partition) },
     };
   }
   try {

@@ -140,7 +140,7 @@ export function DeleteRecords({ name }: { name: string }): VNode {
     partition: partitions?.join(),
     all: form.before === 'end',
     'before-time': form.before === 'time' && (portableMoment(form.time) || 'TIME'),
-    'before-offset': form.before === 'offset' && (form.offset || 'OFFSET'),
+    'before-offset': form.before === 'offset' && (numberIn(form.offset) ?? 'OFFSET'),
   };
   return (
     <Change
