@@ -53,7 +53,7 @@ describe('GSSAPI', { skip: skipKdc }, () => {
     const both = { useTicketCache: 'true', ticketCache, ...kdc.options('alice') };
     kdc.kinit('alice', '-c', ticketCache);
     assert.equal(await logIn(client({ ...both, keyTab: kdc.keytab('missing') }), server()), 'User:alice');
-    kdc.kinit('alice', '-c', ticketCache, '-l', '1s');
+    kdc.kinit('alice', '-c', ticketCache, '-l', '2s');
     while (spawnSync('/usr/bin/klist', ['-s', ticketCache]).status === 0) await setTimeout(100);
     assert.match(await logIn(client({ ...both, keyTab: kdc.keytab('missing') }), server()), /^client: .*credentials/i);
     assert.equal(await logIn(client(both), server()), 'User:alice');
