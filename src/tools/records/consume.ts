@@ -230,7 +230,7 @@ async function readAssignment(
   // After that signal there may be no ranges, and `Assigned` would claim that the start is committed.
   if (ranges.length < partitions.length) return true;
   const fresh = ranges.filter((_, at) => committed[at] === null);
-  // No record may follow a cut. The old commit would then stay, and other clients would skip the records up to it.
+  // If no record followed a cut, the old commit would stay, and other clients would skip the records up to it.
   const cut = ranges.filter(({ offset }, at) => offset < (committed[at]?.offset ?? 0));
   // Each commit also stores the first partition count, which a reset or another client may have erased.
   for (const range of reading.from === 'start' ? [...fresh, ...cut] : ranges) member.mark(range);
