@@ -1,11 +1,7 @@
 import { ZERO_UUID } from '../base/uuid.ts';
 import { addressText } from '../config/address.ts';
 import { ErrorCode } from '../protocol/errors.ts';
-import {
-  describeQuorumRequest,
-  describeQuorumResponse,
-  type DescribeQuorumResponse,
-} from '../protocol/schema/55_describe_quorum.ts';
+import { ABOUT_METADATA, DESCRIBE_QUORUM, type DescribeQuorumResponse } from '../protocol/schema/55_describe_quorum.ts';
 import type { DescribeClusterResponse } from '../protocol/schema/60_describe_cluster.ts';
 import { accepted, AdminError } from './admin_error.ts';
 import { describeCluster } from './brokers.ts';
@@ -16,7 +12,7 @@ import type { Quorum, QuorumMember } from './shapes/quorum.ts';
 /** Asks the leader of the metadata quorum, through a broker. */
 export async function describeQuorum(cluster: ClusterClient): Promise<Quorum> {
   const described = await describeCluster(cluster);
-  const response = await cluster.askAny(DESCRIBE_QUORUM, { topics: [METADATA_PARTITION] });
+  const response = await cluster.askAny(DESCRIBE_QUORUM, ABOUT_METADATA);
   const outcome = response.errorCode === ErrorCode.NONE ? response.topics[0]!.partitions[0]! : response;
   // The usual text of this error speaks of a broker and a partition.
   if (outcome.errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER) {
@@ -83,7 +79,5 @@ function byNode(one: QuorumMember, other: QuorumMember): number {
   return one.nodeId - other.nodeId;
 }
 
-export const METADATA_PARTITION = { topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] };
-const DESCRIBE_QUORUM = { request: describeQuorumRequest, response: describeQuorumResponse };
 /** A leader resigns if a majority has not fetched for this time, one and a half `controller.quorum.fetch.timeout.ms`. */
 const SILENT_MS_MAX = 3000;

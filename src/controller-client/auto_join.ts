@@ -1,7 +1,7 @@
 import type { Uuid } from '../base/uuid.ts';
 import { ApiKey } from '../protocol/api_keys.ts';
 import { ErrorCode } from '../protocol/errors.ts';
-import type { DescribeQuorumResponse } from '../protocol/schema/55_describe_quorum.ts';
+import { ABOUT_METADATA, type DescribeQuorumResponse } from '../protocol/schema/55_describe_quorum.ts';
 import type { Tick } from './controller_requests.ts';
 import type { JoinResponse, JoinRequest } from './join_requests.ts';
 
@@ -183,7 +183,6 @@ export class AutoJoin {
   }
 }
 
-const ABOUT_METADATA = { topics: [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }] };
 /** For the leader. Millrace and Apache Kafka use their own timeout instead. */
 const TIMEOUT_MS = 30_000;
 const PAUSE_MS_MIN = 500;

@@ -2,10 +2,9 @@ import { controlClient } from '../../client/node_clients.ts';
 import type { Peers } from '../../client/peers.ts';
 import type { NodeConfig } from '../../config/node_config.ts';
 import { METADATA_VERSION_OF } from '../../metadata/features.ts';
-import { METADATA_TOPIC } from '../../metadata/metadata_topic.ts';
 import type { Timer } from '../../port/clock.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
-import { describeQuorumRequest, describeQuorumResponse } from '../../protocol/schema/55_describe_quorum.ts';
+import { ABOUT_METADATA, DESCRIBE_QUORUM } from '../../protocol/schema/55_describe_quorum.ts';
 import { DESCRIBE_STALLS, type NodeCondition } from '../../protocol/schema/millrace/20009_describe_stalls.ts';
 import { PartitionState } from '../../shared-memory/partition_columns.ts';
 import type { ControlPorts } from '../control_ports.ts';
@@ -113,7 +112,7 @@ export class RollCheck {
     if (leader === undefined) return this.#askNodes(round);
     round.silent.add(leader.nodeId);
     round.peers.setAddress(leader.nodeId, leader.route);
-    round.peers.send(leader.nodeId, DESCRIBE_QUORUM, METADATA_QUORUM, (outcome) => {
+    round.peers.send(leader.nodeId, DESCRIBE_QUORUM, ABOUT_METADATA, (outcome) => {
       if (this.#round !== round) return;
       const quorum = 'failure' in outcome ? undefined : outcome.response.topics[0]?.partitions[0];
       if (quorum?.errorCode === ErrorCode.NONE) {
@@ -203,8 +202,6 @@ export class RollCheck {
 
 const silence = (nodeId: number): string => `node ${nodeId} does not respond`;
 
-const DESCRIBE_QUORUM = { request: describeQuorumRequest, response: describeQuorumResponse };
-const METADATA_QUORUM = { topics: [{ topicName: METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }] };
 /** A node waits two seconds for its shards before it answers. */
 const ROUND_MS_MAX = 3000;
 /** The time between two rounds. It limits what strangers can make the cluster do. */

@@ -64,3 +64,6 @@ export const describeQuorumResponse = message('DescribeQuorumResponse', {
   },
 });
 export type DescribeQuorumResponse = Decoded<typeof describeQuorumResponse>;
+
+export const DESCRIBE_QUORUM = { request: describeQuorumRequest, response: describeQuorumResponse };
+export const ABOUT_METADATA = { topics: [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }] };

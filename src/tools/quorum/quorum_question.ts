@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { METADATA_PARTITION, quorumOf } from '../../admin/quorum.ts';
+import { quorumOf } from '../../admin/quorum.ts';
 import type { Quorum } from '../../admin/shapes/quorum.ts';
 import { addressText, type Address } from '../../config/address.ts';
 import { ApiKey } from '../../protocol/api_keys.ts';
 import { ErrorCode, errorName } from '../../protocol/errors.ts';
-import { describeQuorumRequest, describeQuorumResponse } from '../../protocol/schema/55_describe_quorum.ts';
+import { ABOUT_METADATA, DESCRIBE_QUORUM } from '../../protocol/schema/55_describe_quorum.ts';
 import {
   describeClusterRequest,
   describeClusterResponse,
@@ -148,8 +148,7 @@ export async function interview(
   }));
   const cluster = described instanceof NoResponse || described.errorCode !== ErrorCode.NONE ? null : described;
 
-  const quorumApi = { request: describeQuorumRequest, response: describeQuorumResponse };
-  const response = await connection.ask(quorumApi, () => ({ topics: [METADATA_PARTITION] }));
+  const response = await connection.ask(DESCRIBE_QUORUM, () => ABOUT_METADATA);
   const known = { address, cluster, isController };
   if (response instanceof NoResponse) {
     // Brokers forward the request to the leader, and wait for one.

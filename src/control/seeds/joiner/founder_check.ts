@@ -3,8 +3,7 @@ import { isUnsecured, type PeerFailure } from '../../../client/peer_request.ts';
 import { PeerTimer } from '../../../client/peer_timer.ts';
 import { addressText, isSameAddress, type Address } from '../../../config/address.ts';
 import type { NodeConfig } from '../../../config/node_config.ts';
-import { METADATA_TOPIC } from '../../../metadata/metadata_topic.ts';
-import { describeQuorumRequest, describeQuorumResponse } from '../../../protocol/schema/55_describe_quorum.ts';
+import { ABOUT_METADATA, DESCRIBE_QUORUM } from '../../../protocol/schema/55_describe_quorum.ts';
 import { openLinks } from '../../../security/links.ts';
 import { CALL_MS } from '../../../seeds/joiner/joiner_steps.ts';
 import { DESCRIBE_CLUSTER, OF_CONTROLLERS } from './foreign_cluster.ts';
@@ -53,7 +52,7 @@ export function checkFounder(
       const problem = itsId === clusterId ? existsAlready(clusterId, seed) : sharesSecret(clusterId, seed);
       if (controllerId >= 0 || brokers.length > 1) return judged(problem);
       // This seed waits for its founder, or has restarted and applies no metadata without a leader. Its epoch tells which.
-      peers.send(-1 - at, DESCRIBE_QUORUM, OF_METADATA, (quorum) => {
+      peers.send(-1 - at, DESCRIBE_QUORUM, ABOUT_METADATA, (quorum) => {
         if ('failure' in quorum) return failed(quorum);
         judged((quorum.response.topics[0]?.partitions[0]?.leaderEpoch ?? 0) > 0 ? problem : null);
       });
@@ -84,6 +83,3 @@ function sharesSecret(clusterId: string, seed: Address): string {
     'To join that one, use new, unformatted log directories. Otherwise give this node other seeds and another secret.'
   );
 }
-
-const DESCRIBE_QUORUM = { request: describeQuorumRequest, response: describeQuorumResponse };
-const OF_METADATA = { topics: [{ topicName: METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }] };

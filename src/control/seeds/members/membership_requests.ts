@@ -11,7 +11,7 @@ import { issueCertificate, NOT_CONFIRMED } from '../../../seeds/members/certific
 import { ClusterSecret } from '../../../seeds/members/cluster_secret.ts';
 import type { SelfDescription } from '../../../seeds/members/member_upkeep.ts';
 import { rejectVoter, type Replica } from '../../../seeds/members/strangers.ts';
-import { METADATA_TOPIC } from '../../../metadata/metadata_topic.ts';
+import { ABOUT_METADATA } from '../../../protocol/schema/55_describe_quorum.ts';
 import { ErrorCode } from '../../../protocol/errors.ts';
 import { ProbeState, type ProbeRequest, type ProbeResponse } from '../../../protocol/schema/millrace/20000_probe.ts';
 import { JoinError, NO_JOIN_RESULT } from '../../../protocol/schema/millrace/20001_join.ts';
@@ -290,9 +290,8 @@ export class MembershipRequests {
 
   #describeQuorum(answered: (quorum: DescribedQuorum | null) => void): void {
     const { ports, metadata, controllers } = this.#options;
-    const body = { topics: [{ topicName: METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }] };
-    if (controllers.forward(Call.DescribeQuorum, body, answered)) return;
-    answered(new QuorumDescription(ports.clock, metadata).describe(body));
+    if (controllers.forward(Call.DescribeQuorum, ABOUT_METADATA, answered)) return;
+    answered(new QuorumDescription(ports.clock, metadata).describe(ABOUT_METADATA));
   }
 
   #describeSelf(): SelfDescription {
