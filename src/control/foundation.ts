@@ -24,6 +24,7 @@ import { findLoneFutureLog, warnOfLoneStrays } from './logs/lone_logs.ts';
 import { MembershipGroup } from './seeds/members/membership_group.ts';
 import { allocateNodeMemory, type NodeMemory } from './node_memory.ts';
 import { ownEndpoints } from './own_endpoints.ts';
+import { voterFitness } from './quorum/voter_fitness.ts';
 import type { QuorumRequests, Quorums } from './quorum/quorum_requests.ts';
 import { ReplacedLogs } from './registration/replaced_logs.ts';
 import { ReplicaDirectories } from './logs/replica_directories.ts';
@@ -76,6 +77,7 @@ export function layFoundation(ports: ControlPorts, config: NodeConfig): Foundati
     directories,
     controllerEndpoints,
     metadata: metadata.member,
+    fitness: voterFitness(metadata, memory.ofControl.columns, config),
     stalls,
     links,
   });

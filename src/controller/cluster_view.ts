@@ -112,6 +112,15 @@ export class ImageView implements ClusterView {
     }
   }
 
+  /** Returns the ids of all brokers with replicas, registered or not. Visits every partition. */
+  idsWithReplicas(): Set<number> {
+    const ids = new Set<number>();
+    this.visitReplicas((_topic, _partition, replicas) => {
+      for (const id of replicas) ids.add(id);
+    });
+    return ids;
+  }
+
   /** How many replicas each broker can have, if all have the same `millrace.partitions.max` as this node. */
   get replicasMax(): number {
     return this.#config.storage.hostedPartitionsMax;

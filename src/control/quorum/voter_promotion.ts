@@ -6,7 +6,12 @@ import { RECOVERY_EPOCHS } from '../../consensus/other_history.ts';
 import { isSameReplica } from '../../consensus/replica_key.ts';
 import { isSameDescription } from '../../consensus/voter.ts';
 import type { MembershipImage } from '../../seeds/members/membership_image.ts';
-import { VoterSelection, type BlockedChange, type SelectedChange } from '../../seeds/members/voter_selection.ts';
+import {
+  VoterSelection,
+  type BlockedChange,
+  type SelectedChange,
+  type VoterFitness,
+} from '../../seeds/members/voter_selection.ts';
 import { KRAFT_VERSIONS } from '../../metadata/quorum_voters.ts';
 import type { Log } from '../../port/log.ts';
 import { controllerListenerName } from '../own_endpoints.ts';
@@ -40,7 +45,7 @@ export class VoterPromotion {
   constructor(
     quorum: Quorum,
     quorums: { readonly metadata: Quorum; readonly membership: Quorum },
-    members: () => MembershipImage,
+    cluster: { readonly members: () => MembershipImage; readonly fitness: VoterFitness },
     config: NodeConfig,
     log: Log,
     stalls: Pick<Stalls, 'report' | 'clear'>,
@@ -48,11 +53,11 @@ export class VoterPromotion {
     this.#quorum = quorum;
     this.#metadata = quorums.metadata;
     this.#membership = quorums.membership;
-    this.#members = members;
+    this.#members = cluster.members;
     this.#config = config;
     this.#log = log;
     this.#stalls = stalls;
-    this.#selection = new VoterSelection(config.quorum);
+    this.#selection = new VoterSelection(config.quorum, cluster.fitness);
   }
 
   /** Monotonic time at which `tick` is due. */
@@ -142,7 +147,7 @@ export class VoterPromotion {
 const LAST_VOTER =
   'a node cannot leave, because it is the last voter of a quorum; start another controller, or let a new one join';
 const NO_MAJORITY =
-  'a node cannot leave, because too few of the other voters run; start the silent ones, or remove them with millrace leave';
+  'a node cannot leave, because too few of the other voters run; start the silent ones as controllers, or remove them with millrace leave';
 /** The least time between two checks, which limits their cost on a busy leader. */
 const PAUSE_MS = 20;
 const RETRY_MS = 200;

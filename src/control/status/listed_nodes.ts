@@ -1,7 +1,7 @@
 import { routeTo, routeToBroker, type NodeLinks, type Route } from '../../client/node_links.ts';
 import type { Address } from '../../config/address.ts';
-import { isActive, mayDestroyRecords } from '../../metadata/cluster_image.ts';
 import type { ClusterMetadata } from '../cluster_metadata.ts';
+import { isFormerController } from '../quorum/voter_fitness.ts';
 
 /** A node that the status lists: a broker that is registered, a voter of the metadata quorum, or both. */
 export interface ListedNode {
@@ -37,17 +37,6 @@ export function listNodes(
       route,
     };
   });
-}
-
-/**
- * Whether a voter now runs only as a broker, and will say that it cannot vote. This build registers both roles with one
- * incarnation id, which Apache Kafka does not. In a static quorum, a broker may not know that it is a voter.
- */
-function isFormerController({ image, kraftVersion }: ClusterMetadata, nodeId: number): boolean {
-  const broker = image.cluster.brokers.get(nodeId);
-  const controller = image.cluster.controllers.get(nodeId);
-  if (kraftVersion === 0 || controller === undefined || !isActive(broker) || mayDestroyRecords(broker)) return false;
-  return controller.incarnationId !== broker!.incarnationId;
 }
 
 /**

@@ -28,6 +28,14 @@ export interface VoterSelectionOptions {
   readonly replaceAfterMs: number;
 }
 
+/** What the metadata knows about nodes whose fetches look healthy. */
+export interface VoterFitness {
+  /** Whether the node has lost its controller role. It still fetches the metadata, but takes no part in elections. */
+  isOnlyBroker(nodeId: number): boolean;
+  /** Whether the id has replicas but no broker registration. A node with that id ends if it lacks their directories. */
+  hasUncheckedReplicas(nodeId: number): boolean;
+}
+
 export type SelectedChange =
   | { readonly kind: 'add'; readonly member: Member }
   | { readonly kind: 'remove'; readonly voter: ObservedReplica['replica'] };
@@ -36,7 +44,7 @@ export type SelectedChange =
 export interface BlockedChange {
   readonly kind: 'blocked';
   readonly leavingId: number;
-  /** The other voters that do not fetch. Empty if there is no other voter. */
+  /** The other voters that do not fetch, or cannot vote. Empty if there is no other voter. */
   readonly silentIds: readonly number[];
 }
 
@@ -66,6 +74,7 @@ interface Wish {
  */
 export class VoterSelection {
   readonly #options: VoterSelectionOptions;
+  readonly #fitness: VoterFitness;
   #epoch = -1;
   /**
    * When `next` first saw this epoch. A voter's silence counts from then, so that it has time to find the new leader.
@@ -78,8 +87,9 @@ export class VoterSelection {
   /** Since when the planned change has been waiting for fresh fetches. Null if no change is planned. */
   #dueSinceMs: number | null = null;
 
-  constructor(options: VoterSelectionOptions) {
+  constructor(options: VoterSelectionOptions, fitness: VoterFitness) {
     this.#options = options;
+    this.#fitness = fitness;
   }
 
   /** Returns the next change of the voters, or null if there is none to make now. Call it again after each fetch. */
@@ -96,7 +106,9 @@ export class VoterSelection {
       return wish;
     }
     const sinceMs = (this.#dueSinceMs ??= nowMs) - JUST_NOW_MS;
-    const living = wish.witnesses.filter((witness) => fetchedMs(witness, quorum) >= sinceMs);
+    const living = wish.witnesses.filter(
+      (witness) => fetchedMs(witness, quorum) >= sinceMs && this.#canVote(witness, quorum),
+    );
     if (living.length < wish.witnessesMin) return null;
     this.#dueSinceMs = null;
     return wish.change;
@@ -107,7 +119,7 @@ export class VoterSelection {
     // The voter that has been silent for the longest time comes first, and the leader last.
     const voters = quorum.voters.toSorted((one, other) => fetchedMs(one, quorum) - fetchedMs(other, quorum) || 0);
     const silenceMs = (voter: ObservedReplica): number => nowMs - Math.max(fetchedMs(voter, quorum), this.#epochMs);
-    const silent = voters.filter((voter) => silenceMs(voter) > FETCH_MS_MAX);
+    const silent = voters.filter((voter) => silenceMs(voter) > FETCH_MS_MAX || !this.#canVote(voter, quorum));
     const leaving = voters.filter(({ replica }) => isLeaving(replica, members));
     const gone = voters.filter((voter) => {
       const { id } = voter.replica;
@@ -150,9 +162,15 @@ export class VoterSelection {
       if (member.state !== MemberState.ACTIVE || member.successorId >= 0) return false;
       const goal = this.#goals.get(directoryId) ?? quorum.endOffset;
       this.#goals.set(directoryId, goal);
-      return observer.endOffset >= goal && nowMs - fetchedMs(observer, quorum) <= FETCH_MS_MAX;
+      if (observer.endOffset < goal || nowMs - fetchedMs(observer, quorum) > FETCH_MS_MAX) return false;
+      return this.#canVote(observer, quorum) && !(member.isBroker && this.#fitness.hasUncheckedReplicas(id));
     });
     return candidates.toSorted((one, other) => one.replica.id - other.replica.id)[0];
+  }
+
+  /** The leader can, even if its registrations are still those of an earlier process. */
+  #canVote({ replica: { id } }: ObservedReplica, { leaderId }: ObservedQuorum): boolean {
+    return id === leaderId || !this.#fitness.isOnlyBroker(id);
   }
 }
 

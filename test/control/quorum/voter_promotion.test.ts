@@ -65,7 +65,8 @@ function promotionOf(quorum: Quorum, metadata = quorum, members = membersOf(1, 2
   };
   const config = nodeConfig('node', roomySettings);
   const quorums = { metadata: metadata.member, membership: quorum.member };
-  return new VoterPromotion(quorums.membership, quorums, () => members, config, silent, stalls);
+  const fitness = { isOnlyBroker: () => false, hasUncheckedReplicas: () => false };
+  return new VoterPromotion(quorums.membership, quorums, { members: () => members, fitness }, config, silent, stalls);
 }
 
 test('a controller becomes a voter with the address that the cluster knows, one at a time', () => {

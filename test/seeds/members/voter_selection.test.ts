@@ -33,12 +33,20 @@ class Subject {
   readonly formerNodes = new Map<number, string>();
   voters = [replica(1)];
   observers: ObservedReplica[] = [];
+  onlyBrokers: number[] = [];
+  unchecked: number[] = [];
   epoch = 1;
   endOffset = 100;
   readonly #selection: VoterSelection;
 
   constructor(votersTarget = 3, replaceAfterMs = Infinity) {
-    this.#selection = new VoterSelection({ votersTarget, replaceAfterMs });
+    this.#selection = new VoterSelection(
+      { votersTarget, replaceAfterMs },
+      {
+        isOnlyBroker: (id) => this.onlyBrokers.includes(id),
+        hasUncheckedReplicas: (id) => this.unchecked.includes(id),
+      },
+    );
   }
 
   /** Returns the next change, such as "add 2". */
@@ -215,4 +223,37 @@ test('a controller that has died since its last fetch does not become the second
   equal(subject.next(1000), null);
   subject.observers = [replica(2, 100, 1200)];
   equal(subject.next(1500), 'add 2');
+});
+
+test('a voter that runs only as a broker does not count for the majority that a leaving one needs', () => {
+  const subject = new Subject();
+  subject.voters = [replica(1), replica(2), replica(3)];
+  subject.onlyBrokers = [3];
+  subject.change(2, { state: MemberState.LEAVING });
+  equal(subject.next(), '2 waits for [3]');
+  subject.observers = [replica(4)];
+  equal(subject.next(), 'remove 3', 'it makes way for a controller');
+  subject.observers = [];
+  subject.onlyBrokers = [1];
+  equal(subject.next(), 'remove 2', 'a leader is a controller');
+});
+
+test('the fetch of a voter that runs only as a broker does not stand in for one that has just died', () => {
+  const subject = new Subject();
+  subject.voters = [replica(1), replica(2, 100, 1000), replica(3, 100, 1000), replica(4)];
+  subject.onlyBrokers = [3];
+  subject.change(2, { state: MemberState.LEAVING });
+  equal(subject.next(1000), null);
+  subject.voters[3] = replica(4, 100, 1000);
+  equal(subject.next(1000), 'remove 2');
+});
+
+test('a node gets no vote while it runs only as a broker, or may lack the directories of its replicas', () => {
+  const subject = new Subject();
+  subject.observers = [replica(2), replica(3)];
+  subject.onlyBrokers = [2];
+  subject.unchecked = [3];
+  equal(subject.next(), null);
+  subject.change(3, { isBroker: false });
+  equal(subject.next(), 'add 3', 'a pure controller needs no such directories');
 });

@@ -72,11 +72,7 @@ export class MemberAdmissions {
           return registeredNodes(metadata, group.lastFetches, clock.monotonicMs(), config.interBrokerListener);
         },
         get idsWithReplicas() {
-          const ids = new Set<number>();
-          new ImageView(metadata.image, options.columns, config).visitReplicas((_topic, _partition, replicas) => {
-            for (const id of replicas) ids.add(id);
-          });
-          return ids;
+          return new ImageView(metadata.image, options.columns, config).idsWithReplicas();
         },
         get groups() {
           return raftGroups(metadata, group);

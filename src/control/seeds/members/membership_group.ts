@@ -8,6 +8,7 @@ import type { NamedEndpoint, NodeAddress } from '../../../consensus/wire/transla
 import { surelyExists } from '../../../log/atomic_file.ts';
 import { MembershipImage } from '../../../seeds/members/membership_image.ts';
 import { MEMBERSHIP_QUORUM, MEMBERSHIP_TOPIC_DIRECTORY } from '../../../seeds/members/membership_topic.ts';
+import type { VoterFitness } from '../../../seeds/members/voter_selection.ts';
 import { hasJoined } from '../../../seeds/members/strangers.ts';
 import type { MetadataReader } from '../../../metadata/metadata_reader.ts';
 import { MetadataSnapshots } from '../../../metadata/metadata_snapshots.ts';
@@ -33,6 +34,7 @@ export interface MembershipGroupOptions {
   readonly controllerEndpoints: () => readonly NamedEndpoint[];
   /** This node's replica of the metadata quorum. */
   readonly metadata: QuorumMember;
+  readonly fitness: VoterFitness;
   readonly stalls: Stalls;
   readonly links: NodeLinks;
 }
@@ -154,8 +156,9 @@ export class MembershipGroup implements QuorumRequests {
     );
     this.#snapshots = this.#snapshotsOf(ports, config, files);
     const quorums = { metadata, membership: member };
+    const cluster = { members: () => this.#image, fitness: options.fitness };
     this.#promotions = [metadata, member].map(
-      (quorum) => new VoterPromotion(quorum, quorums, () => this.#image, config, ports.log, options.stalls),
+      (quorum) => new VoterPromotion(quorum, quorums, cluster, config, ports.log, options.stalls),
     );
   }
 
