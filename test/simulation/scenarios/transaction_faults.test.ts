@@ -363,6 +363,34 @@ test('a replica leaves in mid-transaction, returns long after compactions, and l
   for (const node of [leader, absent]) assert.deepEqual(new Set(storedKeys(node)), new Set(['committed', 'filler']));
 });
 
+test('a first copy begins again if its partition was moved away and back while its broker hung', () => {
+  const lines = ['replica.fetch.max.bytes=1'];
+  using scenario = new TransactionScenario({ replicas: [[3]], configs: EAGER_COMPACTION, lines });
+  const move = (...replicas: number[]): void => {
+    const topics = [{ name: TOPIC, partitions: [{ partitionIndex: 0, replicas }] }];
+    askNode(scenario, scenario.node(2), { ...Call.AlterPartitionReassignments, version: 0 }, { topics });
+  };
+  const producer = scenario.init('moved', 1);
+  scenario.must(scenario.producing(null, 0, ['deleted', 'old']));
+  scenario.write(producer, 'aborted');
+  for (let count = 0; count < 50; count++) scenario.must(scenario.producing(null, 0, ['filler', `${count}`]));
+  move(3, 4);
+  scenario.until('the open transaction is copied', () => scenario.stored(scenario.node(4), TOPIC).length >= 2);
+  assert.ok(scenario.stored(scenario.node(4), TOPIC).length < 50, 'the copy is incomplete');
+  scenario.node(4).pause(20_000);
+  move(3);
+  scenario.end(producer, false);
+  scenario.must(scenario.producing(null, 0, ['deleted', null]));
+  scenario.write(producer, 'committed');
+  scenario.end(producer, true);
+  churn(scenario, (count) => scenario.producing(null, 0, ['filler', `${count}`]));
+  move(3, 4);
+
+  scenario.recover();
+  scenario.failOver(TOPIC);
+  assert.deepEqual(Object.fromEntries(scenario.read(0).entries), { committed: 'committed', filler: '9' });
+});
+
 for (const missed of ['marker', 'tombstone']) {
   test(`a replica from a backup is copied again if compaction has removed a ${missed} that it lacks`, () => {
     using scenario = new TransactionScenario({ replicas: [[3, 4, 2]], configs: EAGER_COMPACTION });
