@@ -59,8 +59,10 @@ export class EndChecks {
    * any behind the end of this log, a batch whose delete horizon has passed follows (`last_expired_batch.ts`).
    */
   hasMissedDeletions(memory: BatchMemory, start: number, leaderHighWatermark: number): boolean {
-    const { logStartOffset, logEndOffset, config } = this.#follower.log;
-    const isNewCopy = logStartOffset === logEndOffset || logEndOffset < this.#newCopyEnd;
+    const { logStartOffset, logEndOffset, config, producers } = this.#follower.log;
+    // Retention can empty a log while it catches up. Its open transactions still need their markers.
+    const isBlank = logStartOffset === logEndOffset && producers.state.oldestOpen === null;
+    const isNewCopy = isBlank || logEndOffset < this.#newCopyEnd;
     this.#newCopyEnd = isNewCopy ? leaderHighWatermark : -1;
     if (isNewCopy || logEndOffset >= leaderHighWatermark) return false;
     return this.#records.hasExpiredBatch(memory, start, leaderHighWatermark, config.gapsAllowed);

@@ -12,6 +12,23 @@ function batchAt(baseOffset: number, leaderEpoch = 1, fill = baseOffset): Uint8A
   return makeBatch({ baseOffset, leaderEpoch, fill, timestamps: [1000, 1001] });
 }
 
+function expiredAt(baseOffset: number): Uint8Array {
+  const batch = batchAt(baseOffset);
+  viewOf(batch).setInt16(ATTRIBUTES_AT, DELETE_HORIZON_BIT);
+  patchCrc(viewOf(batch), batch, 0, simKernels);
+  return batch;
+}
+
+/** Returns a new copy of a compacted log that has the offsets 0 to 3 of 10. A transaction can be open from offset 0 on. */
+function partialCopy(isTransactional: boolean): FollowerMachine {
+  const shard = new FollowerMachine(1, false, { gapsAllowed: true });
+  const producer = { id: 7, epoch: 0, baseSequence: 0, isTransactional };
+  const first = makeBatch({ baseOffset: 0, leaderEpoch: 1, timestamps: [1000, 1001], producer });
+  shard.follower.assign(9, 20);
+  shard.take([first, batchAt(2)], { highWatermark: 10 });
+  return shard;
+}
+
 function joined(...batches: readonly Uint8Array[]): Uint8Array {
   return Uint8Array.from(batches.flatMap((batch) => [...batch]));
 }
@@ -60,13 +77,10 @@ test('only a committed batch past its delete horizon replaces a compacted log, a
 test('a copy counts as new until it is complete, or may have been unassigned', () => {
   const startsOver = ({ highWatermark = 8, partitionEpoch = 21, leaderEpoch = 10 }): boolean => {
     const shard = new FollowerMachine(1, false, { gapsAllowed: true });
-    const expired = batchAt(8);
-    viewOf(expired).setInt16(ATTRIBUTES_AT, DELETE_HORIZON_BIT);
-    patchCrc(viewOf(expired), expired, 0, simKernels);
     shard.follower.assign(9, 20);
     shard.take([batchAt(0), batchAt(2)], { highWatermark });
     shard.follower.assign(leaderEpoch, partitionEpoch);
-    shard.take([expired], { highWatermark: 10 });
+    shard.take([expiredAt(8)], { highWatermark: 10 });
     return shard.events.includes('outdated');
   };
   const cases = [
@@ -76,6 +90,20 @@ test('a copy counts as new until it is complete, or may have been unassigned', (
     { partitionEpoch: 22, leaderEpoch: 9 },
   ];
   assert.deepEqual(cases.map(startsOver), [true, true, false, false]);
+});
+
+test('an outdated log that retention has emptied is no new copy while it has an open transaction', () => {
+  for (const isOpen of [true, false]) {
+    const shard = partialCopy(isOpen);
+    shard.follower.assign(10, 22);
+    shard.take([], { highWatermark: 10 });
+    shard.log.deleteOldestSegments(1, () => {});
+    assert.ok(shard.machine.world.runUntil(() => shard.log.logStartOffset === 4, 60_000));
+    shard.take([expiredAt(8)], { highWatermark: 10 });
+    shard.settle();
+    assert.equal(shard.follower.fetchOffset, isOpen ? 0 : 10);
+    assert.equal(shard.log.producers.state.oldestOpen, null);
+  }
 });
 
 test('an empty log takes an expired batch in which the log start and the high watermark of the leader lie', () => {
