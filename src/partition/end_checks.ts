@@ -58,7 +58,8 @@ export class EndChecks {
    * that it knows to be behind, but not for a log from a backup, or for one that was unassigned meanwhile. If it has removed
    * any behind the end of this log, a batch whose delete horizon has passed follows (`last_expired_batch.ts`).
    */
-  hasMissedDeletions(memory: BatchMemory, start: number, leaderHighWatermark: number): boolean {
+  hasMissedDeletions(memory: BatchMemory, start: number, leaderHighWatermark: number, leaderLogStart: number): boolean {
+    if (this.#mayNewLeaderLackMarker(leaderLogStart)) this.#newCopyEnd = -1;
     const { logStartOffset, logEndOffset, config, producers } = this.#follower.log;
     // Retention can empty a log while it catches up. Its open transactions still need their markers.
     const isBlank = logStartOffset === logEndOffset && producers.state.oldestOpen === null;
@@ -66,6 +67,17 @@ export class EndChecks {
     this.#newCopyEnd = isNewCopy ? leaderHighWatermark : -1;
     if (isNewCopy || logEndOffset >= leaderHighWatermark) return false;
     return this.#records.hasExpiredBatch(memory, start, leaderHighWatermark, config.gapsAllowed);
+  }
+
+  /**
+   * Whether a new leader has deleted the first record of a transaction that is open here. Each replica applies retention by
+   * itself, so this leader may have removed the marker too, while the former one still had both.
+   */
+  #mayNewLeaderLackMarker(leaderLogStart: number): boolean {
+    const { log, leaderEpoch } = this.#follower;
+    if (this.#alignedEpoch === leaderEpoch) return false;
+    const { oldestOpen } = log.producers.state;
+    return oldestOpen !== null && oldestOpen.transactionFirstOffset < leaderLogStart;
   }
 
   /** Notes that the replica may have been unassigned for a while, in which nobody kept tombstones and markers for it. */

@@ -206,7 +206,7 @@ export class FollowerPartition {
       this.restartAt(leaderLogStart);
       return null;
     }
-    if (this.#endChecks.hasMissedDeletions(memory, start, leaderHighWatermark)) {
+    if (this.#endChecks.hasMissedDeletions(memory, start, leaderHighWatermark, leaderLogStart)) {
       this.#copyAgain(leaderLogStart);
       return null;
     }

@@ -106,6 +106,19 @@ test('an outdated log that retention has emptied is no new copy while it has an 
   }
 });
 
+test('a copy starts over if another leader may have deleted an open transaction and its marker', () => {
+  const startsOver = ({ isOpen = true, leaderEpoch = 10, logStartOffset = 2 }): boolean => {
+    const shard = partialCopy(isOpen);
+    shard.follower.assign(leaderEpoch, 21);
+    shard.take([batchAt(4)], { highWatermark: 10, logStartOffset });
+    shard.settle();
+    shard.take([expiredAt(8)], { highWatermark: 10, logStartOffset });
+    return shard.events.includes('outdated');
+  };
+  const cases = [{}, { isOpen: false }, { leaderEpoch: 9 }, { logStartOffset: 0 }];
+  assert.deepEqual(cases.map(startsOver), [true, false, false, false]);
+});
+
 test('an empty log takes an expired batch in which the log start and the high watermark of the leader lie', () => {
   const shard = new FollowerMachine(1, false, { gapsAllowed: true });
   const batch = batchAt(0);
