@@ -1,4 +1,5 @@
 import { controlClient } from '../../client/node_clients.ts';
+import { routeToBroker } from '../../client/node_links.ts';
 import type { Peers } from '../../client/peers.ts';
 import type { NodeConfig } from '../../config/node_config.ts';
 import { METADATA_VERSION_OF } from '../../metadata/features.ts';
@@ -150,8 +151,31 @@ export class RollCheck {
       if (metadataEnd < round.beganEnd) return this.#end(round, no(`node ${nodeId} is behind with the metadata`));
       round.appliedEnd = Math.max(round.appliedEnd, appliedEnd);
     }
-    round.silent.delete(nodeId);
-    this.tick();
+    this.#reachAsBroker(round, nodeId, () => {
+      round.silent.delete(nodeId);
+      this.tick();
+    });
+  }
+
+  /**
+   * Connects to a voter as a follower would. The voter has responded only at its listener for controllers, and the ISRs do not
+   * show that nobody can fetch from it while it leads nothing or gets no records.
+   */
+  #reachAsBroker(round: Round, nodeId: number, reached: () => void): void {
+    const { config, foundation } = this.#options;
+    const broker = foundation.metadata.image.cluster.brokers.get(nodeId);
+    const route = broker?.isFenced === false ? routeToBroker(foundation.links, broker.endpoints) : null;
+    const isOtherVoter = nodeId !== config.nodeId && this.#voters().has(nodeId);
+    // A node that is only a controller may lack the settings of that listener.
+    if (route === null || !isOtherVoter || !config.roles.includes('broker')) return reached();
+    // The connection to the other listener has the id of the node.
+    const peerId = -1 - nodeId;
+    round.peers.setAddress(peerId, route);
+    round.peers.open(peerId, (outcome) => {
+      if (!('failure' in outcome)) return reached();
+      const advice = 'check the address, TLS and login of inter.broker.listener.name';
+      this.#end(round, no(`node ${config.nodeId} cannot connect to node ${nodeId} as a broker; ${advice}`));
+    });
   }
 
   #end(round: Round, verdict: Verdict): void {

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Peers } from '../../../src/client/peers.ts';
 import { NodeHealth } from '../../../src/control/health/node_health.ts';
 import { ClusterImage } from '../../../src/metadata/cluster_image.ts';
 import type { NodeCondition } from '../../../src/protocol/schema/millrace/20009_describe_stalls.ts';
 import { logDirectoryState, LogDirectoryStates } from '../../../src/shared-memory/log_directory_states.ts';
-import { controllerPort, nodeConfig, roomySettings } from '../product.ts';
+import { clientPort, controllerPort, nodeConfig, roomySettings } from '../product.ts';
 import { SimHealth } from '../sim_health.ts';
 import { ClusterScenario } from './cluster_scenario.ts';
 
@@ -75,4 +76,18 @@ test('a broker that knows no voters also waits for one that has never registered
   scenario.until('all are ready', () => all.every(({ isReady }) => isReady));
   const reasons = Array.from({ length: 5 }, () => all[2]!.roll().reason);
   assert.match(reasons.join('\n'), /node 9 does not respond/);
+});
+
+test('a voter must also be reachable as a broker', (t) => {
+  const all: SimHealth[] = [];
+  using scenario = new ClusterScenario({ prepare: (node) => all.push(new SimHealth(node)) });
+  scenario.until('all are ready', () => all.every(({ isReady }) => isReady));
+  for (let rounds = 0; !all[0]!.roll().isOk; rounds++) assert.ok(rounds < 30);
+  const setAddress = Reflect.get(Peers.prototype, 'setAddress');
+  const withWrongPort: typeof setAddress = function (this: Peers, nodeId, endpoint) {
+    const isWrong = endpoint.host === 'node-2' && endpoint.port === clientPort;
+    setAddress.call(this, nodeId, isWrong ? { ...endpoint, port: 1 } : endpoint);
+  };
+  t.mock.method(Peers.prototype, 'setAddress', withWrongPort);
+  assert.match(all[0]!.roll().reason, /^node 1 cannot connect to node 2 as a broker/);
 });
