@@ -40,7 +40,12 @@ export function verdictOf(symptoms: Symptoms): Pick<Summary, 'verdict' | 'reason
   }
   if (underReplicated > 0) add('degraded', 'topics', `${have(underReplicated)} replicas that are not in sync`);
   for (const { nodeId, ailments, threads } of symptoms.nodes) {
-    for (const ailment of ailments) add('degraded', 'brokers', `node ${nodeId} ${ailment}`);
+    for (const ailment of ailments) {
+      const isStall = symptoms.stalls.some(
+        (stall) => stall.nodeId === nodeId && stall.message === `this node ${ailment}`,
+      );
+      if (!isStall) add('degraded', 'brokers', `node ${nodeId} ${ailment}`);
+    }
     for (const { name, delayMs } of threads) {
       if ((delayMs ?? 0) > DELAY_MS_MAX) {
         add('degraded', 'threads', `${name} of node ${nodeId} is ${durationText(delayMs)} late`);
