@@ -134,7 +134,9 @@ function readGrant(reader: MechanismReader, encodesSecret: boolean): Grant {
   if (assertion !== null) return { kind: 'client assertion', clientId, assertion };
   const secret = reader.text('sasl.oauthbearer.client.credentials.client.secret') ?? reader.option('clientSecret');
   if (clientId === null || secret === null) {
-    reader.problems.push(`${TOKEN_URL} needs sasl.oauthbearer.client.credentials.client.id and .client.secret`);
+    reader.problems.push(
+      `${TOKEN_URL} needs sasl.oauthbearer.client.credentials.client.id and sasl.oauthbearer.client.credentials.client.secret`,
+    );
   }
   const spelled = (text: string | null): string => (encodesSecret ? encodeURIComponent : String)(text?.trim() ?? '');
   return { kind: 'secret', clientId: spelled(clientId), secret: spelled(secret) };

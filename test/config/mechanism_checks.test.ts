@@ -66,7 +66,7 @@ test('a node that could not log in to others does not start', () => {
     findings('OAUTHBEARER', '127.0.0.1', KEYS, ISSUER, AUDIENCE, '#between brokers', ...lines).errors;
   const endpoint = 'sasl.oauthbearer.token.endpoint.url=https://127.0.0.1:1/token';
   assert.match(errors(), /needs sasl.oauthbearer.token.endpoint.url/);
-  assert.match(errors(endpoint), /client.id and .client.secret/);
+  assert.match(errors(endpoint), /client.id and sasl.oauthbearer.client.credentials.client.secret/);
   assert.equal(
     errors(endpoint, `sasl.jaas.config=${OAUTH}.OAuthBearerLoginModule required clientId=a clientSecret=b;`),
     '',
