@@ -1,6 +1,5 @@
 # Prometheus for a cluster of three. Outside loopback, a node needs millrace.http.listener=0.0.0.0:9404.
 global:
-  scrape_interval: 15s
   evaluation_interval: 15s
 
 rule_files:
@@ -9,6 +8,8 @@ rule_files:
 scrape_configs:
   # The alert rules select this name.
   - job_name: millrace
+    # Grafana assumes this interval. With Prometheus' default of a minute, the dashboard has no rates.
+    scrape_interval: 15s
     static_configs:
       # Name every node, also those that are only controllers. Each reports only its own part.
       - targets: [kafka1:9404, kafka2:9404, kafka3:9404]

@@ -26,9 +26,12 @@ export class Prometheus extends ChildProgram {
     const config = parse(readText('deploy/monitoring/prometheus.yml')) as {
       global: object;
       rule_files: string[];
-      scrape_configs: [{ basic_auth: Login; static_configs: [{ targets: readonly string[] }] }];
+      scrape_configs: [
+        { scrape_interval: string; basic_auth: Login; static_configs: [{ targets: readonly string[] }] },
+      ];
     };
-    config.global = { scrape_interval: '1s', evaluation_interval: '1s' };
+    config.global = { evaluation_interval: '1s' };
+    config.scrape_configs[0].scrape_interval = '1s';
     config.rule_files = [rulesFile];
     config.scrape_configs[0].static_configs[0].targets = targets;
     config.scrape_configs[0].basic_auth = login;
