@@ -71,7 +71,8 @@ export class InternalTopics implements TopicCreator {
         for (const [name, attempt] of attempts) {
           const { errorCode, errorMessage } = results.get(name) ?? UNANSWERED;
           const exists = errorCode === ErrorCode.NONE || errorCode === ErrorCode.TOPIC_ALREADY_EXISTS;
-          attempt.problem = exists ? null : shortened(errorMessage ?? `error ${errorCode}`, PROBLEM_CHARACTERS_MAX);
+          const why = errorCode === ErrorCode.NOT_CONTROLLER ? NO_CONTROLLER : errorMessage;
+          attempt.problem = exists ? null : shortened(why ?? `error ${errorCode}`, PROBLEM_CHARACTERS_MAX);
           attempt.retryAtMs = clock.monotonicMs() + RETRY_MS;
         }
       },
@@ -95,6 +96,7 @@ interface Attempt {
 
 const VERSION = 7;
 const DENIED = 'The user lacks the permission Create on this topic or on the cluster.';
+const NO_CONTROLLER = 'The broker knows no active controller. If that lasts, check the controllers.';
 const UNANSWERED = { errorCode: ErrorCode.REQUEST_TIMED_OUT, errorMessage: 'The controller has not answered.' };
 const RETRY_MS = 3000;
 /** The other topics of a group follow when these exist. */

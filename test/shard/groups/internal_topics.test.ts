@@ -39,6 +39,9 @@ test('a topic is asked for once at a time, as the user, and its failure is told 
   calls.shift()!.answer(null);
   time.nowMs += 3000;
   match(create('a').get('a')!, /not answered/);
+  answer(ErrorCode.NOT_CONTROLLER);
+  time.nowMs += 3000;
+  match(create('a').get('a')!, /knows no active controller/);
   answer(ErrorCode.TOPIC_ALREADY_EXISTS);
   equal(create('a').size, 0);
 });
