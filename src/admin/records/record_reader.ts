@@ -26,6 +26,8 @@ export interface ReaderOptions {
   readonly signal?: AbortSignal;
   /** Is told of records that were deleted before they were read, were lost afterwards, or are withheld. */
   readonly warn?: (sentence: string) => void;
+  /** Is told at once when a range goes back to a cut or skips deleted records, even while the caller reads another range. */
+  readonly moved?: (range: ReadRange) => void;
   /** Is told before the reader waits out a throttle time. It can throw to end the reading. */
   readonly throttled?: (throttleMs: number) => void;
 }
@@ -205,7 +207,7 @@ export class RecordReader implements Disposable {
 
   #take(range: ReadRange, fetched: FetchedPartition): void {
     this.#failedMs.delete(range);
-    if (fetched.divergingEpoch.endOffset >= 0) return this.#goBack(range, fetched.divergingEpoch);
+    if (fetched.divergingEpoch.endOffset >= 0) return this.#goBack(range, fetched);
     if (!fetched.records?.length || !this.#ranges.delete(range)) return;
     this.#ranges.add(range);
     this.#begun.add(range);
@@ -213,7 +215,7 @@ export class RecordReader implements Disposable {
   }
 
   /** After an unclean election or a power failure, other records can get the offsets of those that were read. */
-  #goBack(range: ReadRange, shared: FetchedPartition['divergingEpoch']): void {
+  #goBack(range: ReadRange, { divergingEpoch: shared, logStartOffset }: FetchedPartition): void {
     const cut = cutOf(range, shared);
     // The log may never reach the end of the range again, unless the loss is older than the range.
     if (range.endOffset < Infinity && this.#begun.has(range)) {
@@ -222,7 +224,9 @@ export class RecordReader implements Disposable {
     }
     this.#options.warn?.(cutWarning(partitionName(range), cut));
     [range.offset, range.lastEpoch, range.trail] = [cut.offset, cut.lastEpoch, cut.trail];
-    this.#reportMove(range);
+    // A commit below the start of the log could make other clients jump to the end.
+    if (range.offset < logStartOffset) this.#skipTo(range, logStartOffset, shared.epoch);
+    else this.#reportMove(range);
   }
 
   async #skipDeleted(leaderId: number, ranges: readonly ReadRange[]): Promise<void> {
@@ -239,16 +243,20 @@ export class RecordReader implements Disposable {
     for (const { range, offset } of skips) {
       // A new leader or the caller may have taken over the range meanwhile.
       if (this.#lastAsked.get(range) !== leaderId || range.offset >= offset) continue;
-      const name = partitionName(range);
-      this.#options.warn?.(deletionWarning(name, range.offset, offset));
-      enterEpoch(range, epochs.get(name) ?? -1);
-      range.offset = offset;
-      this.#reportMove(range);
+      this.#skipTo(range, offset, epochs.get(partitionName(range)) ?? -1);
     }
   }
 
-  /** Yields the range without records, because a group must commit its new position even if none follows. */
+  #skipTo(range: ReadRange, startOffset: number, epoch: number): void {
+    this.#options.warn?.(deletionWarning(partitionName(range), range.offset, startOffset));
+    enterEpoch(range, epoch);
+    range.offset = startOffset;
+    this.#reportMove(range);
+  }
+
+  /** Also yields the range without records, so that the console shows the warning even if none follows. */
   #reportMove(range: ReadRange): void {
+    this.#options.moved?.(range);
     this.#ready.push(new FetchedRecords(range, NO_RECORDS, this.#cluster.options.kernels));
   }
 }

@@ -239,8 +239,9 @@ async function readAssignment(
   reading.tell(
     `Assigned ${countText(ranges.length, 'partition')}, ${countText(ranges.length - fresh.length)} with a committed offset.`,
   );
-  using reader = new RecordReader(cluster, ranges, { ...reading, signal });
-  for await (const records of reader) await printer.print(records, signal, (range) => member.mark(range));
+  const mark = (range: ReadRange): void => member.mark(range);
+  using reader = new RecordReader(cluster, ranges, { ...reading, signal, moved: mark });
+  for await (const records of reader) await printer.print(records, signal, mark);
   if (until.length === 0 && !signal.aborted) await once(signal, 'abort');
   while (await member.expectsAssignment(signal)) await cluster.pause(ASSIGNMENT_PAUSE_MS);
   return true;

@@ -92,6 +92,33 @@ test('reports each cut of the log, even before any new record', async () => {
   equal(range.offset, 5);
 });
 
+for (const [logStartOffset, expected] of [
+  [0, 10],
+  [12, 12],
+]) {
+  test(`reports a cut before the records of another partition, in a log that starts at ${logStartOffset}`, async () => {
+    const partitions = [
+      { divergingEpoch: { endOffset: -1 }, records: Uint8Array.of(0) },
+      { divergingEpoch: { epoch: 0, endOffset: 30 }, logStartOffset },
+    ].map((one, partitionIndex) => ({ ...one, partitionIndex, errorCode: 0, leaderId: 1 }));
+    const fork = {
+      options: { clock: { monotonicMs: () => 0 } },
+      retrying: (work: () => unknown) => work(),
+      metadata: () => ({ topics: [{ name: 't', topicId: 'id', errorCode: 0, partitions }] }),
+      ask: () => ({ errorCode: 0, responses: [{ topicId: 'id', partitions }] }),
+      [Symbol.dispose]() {},
+    };
+    const position = { offset: 15, lastEpoch: 1, trail: [{ epoch: 0, endOffset: 10 }] };
+    const ranges = [0, 1].map((partition) => ({ topic: 't', partition, ...position, endOffset: Infinity }));
+    const reported: unknown[] = [];
+    using reader = new RecordReader({ fork: () => fork } as unknown as ClusterClient, ranges, {
+      moved: ({ partition, offset, lastEpoch }) => void reported.push([partition, offset, lastEpoch]),
+    });
+    await reader[Symbol.asyncIterator]().next();
+    deepEqual(reported, [[1, expected, 0]]);
+  });
+}
+
 test('reports its new position, with an epoch and a trail, after it has skipped deleted records', async () => {
   const state = { partition: 0, partitionIndex: 0, errorCode: 0, leaderId: 1, leaderEpoch: 3 };
   const topics = [{ name: 't', topic: 't', errorCode: 0, partitions: [{ ...state, offset: 30, endOffset: 30 }] }];
