@@ -277,7 +277,7 @@ export class MembershipRequests {
       link: this.#options.links.toControllers,
       probe: link.probeRequest,
       isFollowing: () => metadata.member.isLed && group?.member.isFollowing !== false,
-      lastFetchMs: (id) => group?.lastFetches.get(id) ?? -Infinity,
+      lastFetchMs: (id) => (rival?.isIdInDoubt === true ? -Infinity : (group?.lastFetches.get(id) ?? -Infinity)),
       heard: (response) => rival?.check(response),
     });
   }

@@ -8,7 +8,7 @@ import { apply, member } from '../../../seeds/members/membership_fixture.ts';
 import { ModelMembers } from '../../model_members.ts';
 
 /** The members are 1 to 3. Node 1 leads, and node 2 is the first seed. */
-function isReported(said: Partial<ProbeResponse>, isLeader = true): boolean {
+function afterResponse(said: Partial<ProbeResponse>, isLeader = true, seed = member(2).address) {
   const group = new ModelMembers();
   apply(
     group.image,
@@ -16,10 +16,13 @@ function isReported(said: Partial<ProbeResponse>, isLeader = true): boolean {
   );
   group.leadership = { leaderId: 1, isLeader };
   let reports = 0;
-  const rival = new RivalSeed(member(2).address, 'ours', group, { report: () => void reports++, clear() {} });
-  rival.check({ state: ProbeState.MEMBER, clusterId: 'ours', leader: null, ...said });
-  return reports > 0;
+  const rival = new RivalSeed(seed, 'ours', group, { report: () => void reports++, clear() {} });
+  rival.check({ state: ProbeState.MEMBER, clusterId: 'ours', nodeId: 2, leader: null, ...said });
+  return { reports, isIdInDoubt: rival.isIdInDoubt };
 }
+
+const isReported = (...given: Parameters<typeof afterResponse>): boolean => afterResponse(...given).reports > 0;
+const ALIAS = { host: 'kafka2', port: 9093 };
 
 test('the leader reports a seed that has another cluster id, leads too, or follows a stranger', () => {
   equal(isReported({ clusterId: 'other' }), true);
@@ -33,4 +36,16 @@ test('a seed that is empty, has no leader or follows a member is no rival', () =
   equal(isReported({}), false);
   equal(isReported({ leader: member(1).address }), false);
   equal(isReported({ leader: member(3).address }), false);
+});
+
+test('a seed that leads too is reported if it advertises another name than the seeds have', () => {
+  equal(isReported({ leader: member(2).address }, true, ALIAS), true);
+  equal(isReported({ leader: member(3).address }, true, ALIAS), false);
+});
+
+test('the id of a member at another address is in doubt until the seed follows this leader', () => {
+  equal(afterResponse({ nodeId: 3 }).isIdInDoubt, true);
+  equal(afterResponse({ nodeId: 3, leader: member(2).address }).isIdInDoubt, true);
+  equal(afterResponse({}).isIdInDoubt, false);
+  equal(afterResponse({ leader: member(1).address }, true, ALIAS).isIdInDoubt, false);
 });
