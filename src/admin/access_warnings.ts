@@ -22,6 +22,8 @@ export function aclWarnings({
     warnings.push(`the space in "${resourceName}" counts as a part of the name`);
   } else if (resourceType !== 'user' && QUOTE_OR_VARIABLE.test(resourceName)) {
     warnings.push(`${resourceName} counts letter by letter; leave out quotes and variables`);
+  } else if (permission === 'deny' && resourceType !== 'user' && resourceName.includes(',')) {
+    warnings.push(`"${resourceName}" counts as one name; each ${resourceType} needs its own ACL`);
   }
   const operations = OPERATIONS_OF[resourceType];
   if (operation !== 'all' && !operations.includes(operation)) {

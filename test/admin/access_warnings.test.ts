@@ -30,6 +30,9 @@ test('warns of ACLs that do not cover what they seem to', () => {
   match(warningsWith({ resourceName: 'ord*' }).join(), /no wildcard/);
   match(warningsWith({ resourceName: '*', pattern: 'prefixed' }).join(), /no wildcard/);
   match(warningsWith({ resourceName: 'a,b' }).join(), /matches no topic/);
+  for (const resourceType of ['group', 'transactional-id'] as const) {
+    match(warningsWith({ resourceType, resourceName: 'a,b' }).join(), /one name/);
+  }
   match(warningsWith({ principal: 'user:bob' }).join(), /matches no user/);
   match(warningsWith({ principal: 'User:M\ufffdller' }).join(), /not entered in UTF-8/);
   match(warningsWith({ resourceType: 'group', resourceName: 'b\ufffdro' }).join(), /not entered in UTF-8/);
@@ -61,7 +64,10 @@ test('warns of quotas that are named like ACLs', () => {
 
 test('does not warn of wildcards, addresses and networks', () => {
   deepEqual(warningsWith({ principal: 'User:*', resourceName: '*' }), []);
-  deepEqual(warningsWith({ principal: 'User:CN=a b,O=c', resourceType: 'group', resourceName: 'a, b' }), []);
+  deepEqual(
+    warningsWith({ principal: 'User:CN=a b,O=c', resourceType: 'group', resourceName: 'a, b', permission: 'allow' }),
+    [],
+  );
   for (const host of ['10.0.0.1', '10.0.0.0/8', '::1', '2001:DB8::/32']) deepEqual(warningsWith({ host }), []);
 });
 
