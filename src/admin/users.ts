@@ -12,7 +12,7 @@ import {
   type AlterUserScramCredentialsRequest,
 } from '../protocol/schema/51_alter_user_scram_credentials.ts';
 import { newSalt, saltPassword, SCRAM_MECHANISMS } from '../security/scram_credential.ts';
-import { accepted, AdminError, type Rejectable } from './admin_error.ts';
+import { accepted, AdminError, orFailure, type Rejectable } from './admin_error.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { sendCredentialChanges } from './credential_changes.ts';
 import { wholePage } from './lists.ts';
@@ -101,7 +101,13 @@ export async function deleteUser(cluster: ClusterClient, name: string): Promise<
 
 /** A snapshot of Apache Kafka can lack users that the brokers have. A controller that has loaded it deletes nothing. */
 async function checkGone(cluster: ClusterClient, name: string): Promise<void> {
-  if ((await findUser(cluster, name)) === null) return;
+  const user = await orFailure(findUser(cluster, name));
+  if (user === null) return;
+  if (user instanceof AdminError) {
+    // For example, users who have deleted themselves cannot log in again.
+    const message = `the deletion of user ${name} was accepted, but cannot be checked: ${user.message}`;
+    throw new AdminError(user.kind, message, user.errorCode);
+  }
   throw new AdminError(
     'unavailable',
     `a broker still admits user ${name}; its metadata is old, or the controller has forgotten the user. ` +

@@ -1,5 +1,6 @@
 import { deepEqual, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
+import { AdminError } from '../../src/admin/admin_error.ts';
 import { deleteUser, setPassword } from '../../src/admin/users.ts';
 import { ErrorCode } from '../../src/protocol/errors.ts';
 
@@ -43,4 +44,11 @@ test('under a controller of Kafka, a user with only the weaker credential is del
 test('a deletion fails if the broker keeps the user', async () => {
   const cluster = { retrying, askAny: () => ({ errorCode: 0, results: [{ errorCode: 0, credentialInfos: [] }] }) };
   await rejects(deleteUser(cluster as never, 'alice'), /still admits user alice/);
+});
+
+test('a failed check says that the deletion was accepted', async () => {
+  const done = { errorCode: 0, results: [{ errorCode: 0, credentialInfos: [] }] };
+  const responses = [done, done];
+  const askAny = () => responses.shift() ?? Promise.reject(new AdminError('unavailable', 'the login has failed'));
+  await rejects(deleteUser({ retrying, askAny } as never, 'alice'), /was accepted.*the login has failed/);
 });
