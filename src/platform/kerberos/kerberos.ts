@@ -215,8 +215,13 @@ async function acquireTickets(client: KerberosClient, credential: Out<Handle>): 
     await acquire(principal, GSS_C_INITIATE, { client_keytab: keys, ccache }, credential);
     filledCaches.set(owner, ccache);
   } catch (error) {
+    const { why } = failureOf(error);
+    // Without keys, the library blames the cache in memory that it should have filled.
+    if (why.includes('No credentials cache found')) {
+      throw new GssError(`there are no credentials; the keytab ${keys} cannot be read, or has no key for ${principal}`);
+    }
     const former = filledCaches.get(owner) ?? ccache;
-    if (former === ccache || !failureOf(error).why.includes('Cannot contact any KDC')) throw error;
+    if (former === ccache || !why.includes('Cannot contact any KDC')) throw error;
     // The tickets from before the clock has jumped may still be valid.
     await acquire(principal, GSS_C_INITIATE, { client_keytab: keys, ccache: former }, credential);
   }

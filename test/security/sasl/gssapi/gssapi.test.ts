@@ -55,7 +55,10 @@ describe('GSSAPI', { skip: skipKdc }, () => {
     assert.equal(await logIn(client({ ...both, keyTab: kdc.keytab('missing') }), server()), 'User:alice');
     kdc.kinit('alice', '-c', ticketCache, '-l', '2s');
     while (spawnSync('/usr/bin/klist', ['-s', ticketCache]).status === 0) await setTimeout(100);
-    assert.match(await logIn(client({ ...both, keyTab: kdc.keytab('missing') }), server()), /^client: .*credentials/i);
+    assert.match(
+      await logIn(client({ ...both, keyTab: kdc.keytab('missing') }), server()),
+      /^client: .*credentials.*keytab .*missing/i,
+    );
     assert.equal(await logIn(client(both), server()), 'User:alice');
   });
 
