@@ -1,7 +1,8 @@
 import type { Command } from 'commander';
 import { AdminError } from '../../admin/admin_error.ts';
 import type { ClusterClient } from '../../admin/cluster_client.ts';
-import { alterConfigs, ownerText, type ConfigOwner } from '../../admin/configs.ts';
+import { alterConfigs } from '../../admin/config_changes.ts';
+import { ownerText, type ConfigOwner } from '../../admin/configs.ts';
 import type { ConfigEntry } from '../../admin/shapes/configs.ts';
 import { visibleText } from '../../base/visible_text.ts';
 import { keyValues, repeated, type KeyValue } from './argument_parsers.ts';

@@ -1,7 +1,7 @@
 import * as v from 'valibot';
 
 import { describeBroker, listBrokers } from '../../../admin/broker_details.ts';
-import { alterConfigs } from '../../../admin/configs.ts';
+import { alterConfigs } from '../../../admin/config_changes.ts';
 import { listLogDirs } from '../../../admin/log_dirs.ts';
 import { listMembers } from '../../../admin/members.ts';
 import { describeQuorum } from '../../../admin/quorum.ts';

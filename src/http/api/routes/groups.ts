@@ -1,6 +1,7 @@
 import * as v from 'valibot';
 
-import { alterConfigs, describeConfigs } from '../../../admin/configs.ts';
+import { alterConfigs } from '../../../admin/config_changes.ts';
+import { describeConfigs } from '../../../admin/configs.ts';
 import { setOffsets } from '../../../admin/group_offsets.ts';
 import { planReset } from '../../../admin/group_reset.ts';
 import { deleteGroup } from '../../../admin/groups.ts';

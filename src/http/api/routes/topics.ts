@@ -1,6 +1,6 @@
 import * as v from 'valibot';
 
-import { alterConfigs } from '../../../admin/configs.ts';
+import { alterConfigs } from '../../../admin/config_changes.ts';
 import { checkSameTopic } from '../../../admin/partitions.ts';
 import { deleteRecords, planRecordDeletion } from '../../../admin/record_deletion.ts';
 import { changedConfigs, configChange } from '../../../admin/shapes/configs.ts';

@@ -1,7 +1,7 @@
 import { deepEqual, equal, match, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import { ClusterClient } from '../../src/admin/cluster_client.ts';
-import { alterConfigs } from '../../src/admin/configs.ts';
+import { alterConfigs } from '../../src/admin/config_changes.ts';
 import type { ConfigChange } from '../../src/admin/shapes/configs.ts';
 import { ErrorCode } from '../../src/protocol/errors.ts';
 
@@ -10,7 +10,7 @@ test('a change warns of a mistyped or overridden name, but not of one that broke
     { name: 'default.replication.factor', value: '1', configSource: 5 },
     { name: 'listeners', value: 'A://:1, B://:2', configSource: 4 },
     { name: 'log.retention.ms', value: '1', configSource: 2 },
-  ];
+  ].map((one) => ({ ...one, synonyms: [] }));
   const cluster = {
     metadata: () => Promise.resolve({ brokers: [{ nodeId: 1 }] }),
     anyBroker: () => Promise.resolve(1),
@@ -128,6 +128,17 @@ test('unsetting a default warns of a start file whose value returns', async () =
   };
   deepEqual(await warningsWith(4), ['broker 1 goes back to log.retention.hours of its start file']);
   deepEqual(await warningsWith(5), []);
+});
+
+test('unsetting the config of one broker warns of the value that returns', async () => {
+  const name = 'log.retention.ms';
+  const warningsWith = async (...sources: number[]) => {
+    const cluster = listing({ name, configSource: 2, synonyms: sources.map((source) => ({ name, source })) });
+    return (await alterConfigs(cluster, { nodeId: 1 }, { unset: [name] })).warnings;
+  };
+  deepEqual(await warningsWith(2, 3, 4), [`broker 1 goes back to ${name} of the defaults of all brokers`]);
+  deepEqual(await warningsWith(2, 4, 5), [`broker 1 goes back to ${name} of its start file`]);
+  deepEqual(await warningsWith(2, 5), []);
 });
 
 /** A cluster with the partition t-0, whose active controller is node 9. */
