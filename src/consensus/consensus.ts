@@ -302,7 +302,9 @@ export class Consensus {
     // A follower may name a leader that is long gone. So only the leader's own word counts, if it can be asked.
     const isFirstHand = from === leaderId || (leaderId !== NO_NODE && replica.log.voters.length === 0);
     if (isFirstHand) this.#noteOtherLeader(response, isConsistent);
-    if (isConsistent && errorCode === ErrorCode.NONE && epoch === replica.epoch) {
+    // A voter may have heard of a leader with another history. Only a new epoch frees it, and that may need its pre-vote.
+    const isPreVote = role.name === 'prospective' && response.kind === 'vote' && response.isGranted;
+    if ((isConsistent || isPreVote) && errorCode === ErrorCode.NONE && epoch === replica.epoch) {
       requests.helped(from);
       return role.responded(from, response);
     }

@@ -109,6 +109,14 @@ test('after a recovery, a node keeps even records that it does not know to be co
   assert.equal(node.files.endOffset, endOffset);
 });
 
+test('I17: a pre-vote counts even if its voter knows another leader of the same epoch', () => {
+  const node = restartedFollower(history(5, 3));
+  serve(node, history(5, 1), 5);
+  const known = { errorCode: ErrorCode.NONE, leaderId: 3, epoch: 5 };
+  node.take('vote', 3).answered(answerOf({ kind: 'vote', ...known, isGranted: true }));
+  assert.equal(node.consensus.role, 'candidate');
+});
+
 const OBSERVER = { self: voterOf(4) };
 
 function observerOf(log: QuorumLog | null): { node: QuorumNode; vote: (change: Partial<VoteRequest>) => boolean } {
