@@ -4,7 +4,7 @@ import type { LogFailure } from '../log/log_failure.ts';
 import type { ProducerId } from '../log/producer_id.ts';
 import type { Marker } from '../log/transaction_marker.ts';
 import { ErrorCode } from '../protocol/errors.ts';
-import { readFacts } from '../protocol/record_batch.ts';
+import { baseTimestampOf, readFacts } from '../protocol/record_batch.ts';
 import { FROM_COORDINATOR, type AppendOrigin } from './append_origin.ts';
 import { AppendQueue, rejected, type AppendSink } from './append_queue.ts';
 import { AwaitedDeletions, type Deleted } from './awaited_deletions.ts';
@@ -228,7 +228,9 @@ export class LeaderPartition implements IsrProposer, TransactionLeader {
     if (rejection === ErrorCode.NOT_ENOUGH_REPLICAS) this.log.producers.awaitRetry(memory.view, start, end);
     if (rejection !== ErrorCode.NONE) return rejected(sink, ref, at, rejection, logStartOffset, -1);
     const { validation } = this.#tools;
-    const flaw = validation.check(memory, start, end, this.#config, config.segmentBytes, wallMs);
+    // A coordinator reads the clock itself, once for a batch. Against the turn's time, its records could seem to be in the future.
+    const nowMs = origin === FROM_COORDINATOR ? baseTimestampOf(memory.view, start) : wallMs;
+    const flaw = validation.check(memory, start, end, this.#config, config.segmentBytes, nowMs);
     if (flaw !== ErrorCode.NONE) {
       this.#producers.noteFlaw(flaw, memory.view, start, end, origin);
       return rejected(sink, ref, at, flaw, logStartOffset, validation.leaveRecordErrors(memory.view, start));

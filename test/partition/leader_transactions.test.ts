@@ -268,6 +268,18 @@ test("a coordinator's batches are no duplicates of each other", () => {
   assert.equal(scene.leader.checkTransactional(ID, 0, 0), NONE);
 });
 
+test("the limits on timestamps apply to a client's batch, but not to a coordinator's", () => {
+  const scene = new Scene({ timestampBeforeMaxMs: 0, timestampAfterMaxMs: 0 });
+  for (const timestamps of [[WALL_MS - 10], [WALL_MS + 10]]) {
+    const refs = [FROM_CLIENT, FROM_COORDINATOR].map((origin) => scene.append(-1, { timestamps }, origin).ref);
+    scene.leader.commit();
+    assert.deepEqual(
+      refs.map((ref) => scene.answerOf(ref)?.errorCode),
+      [ErrorCode.INVALID_TIMESTAMP, NONE],
+    );
+  }
+});
+
 test('a producer is not forgotten while it has a guard or an open transaction', () => {
   const scene = new Scene();
   const { producers } = scene.log;
