@@ -107,7 +107,7 @@ export class VoterSelection {
     }
     const sinceMs = (this.#dueSinceMs ??= nowMs) - JUST_NOW_MS;
     const living = wish.witnesses.filter(
-      (witness) => fetchedMs(witness, quorum) >= sinceMs && this.#canVote(witness, quorum),
+      (witness) => fetchedMs(witness, quorum) >= sinceMs && this.#canVote(witness, quorum, members),
     );
     if (living.length < wish.witnessesMin) return null;
     this.#dueSinceMs = null;
@@ -119,7 +119,7 @@ export class VoterSelection {
     // The voter that has been silent for the longest time comes first, and the leader last.
     const voters = quorum.voters.toSorted((one, other) => fetchedMs(one, quorum) - fetchedMs(other, quorum) || 0);
     const silenceMs = (voter: ObservedReplica): number => nowMs - Math.max(fetchedMs(voter, quorum), this.#epochMs);
-    const silent = voters.filter((voter) => silenceMs(voter) > FETCH_MS_MAX || !this.#canVote(voter, quorum));
+    const silent = voters.filter((voter) => silenceMs(voter) > FETCH_MS_MAX || !this.#canVote(voter, quorum, members));
     const leaving = voters.filter(({ replica }) => isLeaving(replica, members));
     const gone = voters.filter((voter) => {
       const { id } = voter.replica;
@@ -163,13 +163,15 @@ export class VoterSelection {
       const goal = this.#goals.get(directoryId) ?? quorum.endOffset;
       this.#goals.set(directoryId, goal);
       if (observer.endOffset < goal || nowMs - fetchedMs(observer, quorum) > FETCH_MS_MAX) return false;
-      return this.#canVote(observer, quorum) && !(member.isBroker && this.#fitness.hasUncheckedReplicas(id));
+      return this.#canVote(observer, quorum, members) && !(member.isBroker && this.#fitness.hasUncheckedReplicas(id));
     });
     return candidates.toSorted((one, other) => one.replica.id - other.replica.id)[0];
   }
 
-  /** The leader can, even if its registrations are still those of an earlier process. */
-  #canVote({ replica: { id } }: ObservedReplica, { leaderId }: ObservedQuorum): boolean {
+  #canVote({ replica: { id } }: ObservedReplica, { leaderId }: ObservedQuorum, { nodes }: Members): boolean {
+    // A broker with the id of a pure controller is another process.
+    if (nodes.get(id)?.isBroker === false) return true;
+    // The registrations of the leader may still be those of an earlier process.
     return id === leaderId || !this.#fitness.isOnlyBroker(id);
   }
 }

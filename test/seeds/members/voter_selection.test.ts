@@ -257,3 +257,15 @@ test('a node gets no vote while it runs only as a broker, or may lack the direct
   subject.change(3, { isBroker: false });
   equal(subject.next(), 'add 3', 'a pure controller needs no such directories');
 });
+
+test('a pure controller counts although a broker has its id', () => {
+  const subject = new Subject();
+  subject.voters = [replica(1), replica(2), replica(3)];
+  subject.onlyBrokers = [3];
+  subject.change(3, { isBroker: false });
+  subject.change(2, { state: MemberState.LEAVING });
+  equal(subject.next(), 'remove 2');
+  subject.voters = [replica(1)];
+  subject.observers = [replica(3)];
+  equal(subject.next(), 'add 3');
+});
