@@ -23,7 +23,8 @@ export function readDelegationTokens(
   const mistake = hasSasl && secretKey !== null ? passwordMistake(secretKey) : null;
   if (mistake !== null) findings.error(values, 'delegation.token.secret.key', mistake);
   return {
-    secretKey,
+    // Apache Kafka trims the key as Java does, and must compute the same secrets.
+    secretKey: secretKey?.replace(/^[\0- ]+|[\0- ]+$/g, '') || null,
     lifetimeMsMax: values.number('delegation.token.max.lifetime.ms'),
     renewalMsMax: values.number('delegation.token.expiry.time.ms'),
     sweepIntervalMs: values.number('delegation.token.expiry.check.interval.ms'),

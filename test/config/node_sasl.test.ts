@@ -223,3 +223,9 @@ test('the error for a placeholder names the fault once, and then the remedy', ()
   const error = errorOf(`${WITH_USERS}\ndelegation.token.secret.key=\${KEY}`);
   assert.match(error, /anybody could log in; write \$\{env:NAME\} or the value instead/);
 });
+
+test('the key for tokens loses the spaces and line ends that Apache Kafka drops', () => {
+  const keyOf = (text: string) => resolveNode(`delegation.token.secret.key=${text}`).delegationTokens.secretKey;
+  assert.equal(keyOf('\\ta b \\n'), 'a b');
+  assert.equal(keyOf('a\\u00a0'), 'a\u00a0');
+});
