@@ -1,5 +1,5 @@
 import { controlClient } from '../../client/node_clients.ts';
-import { routeToBroker } from '../../client/node_links.ts';
+import { routeTo } from '../../client/node_links.ts';
 import type { Peers } from '../../client/peers.ts';
 import type { NodeConfig } from '../../config/node_config.ts';
 import { METADATA_VERSION_OF } from '../../metadata/features.ts';
@@ -158,19 +158,24 @@ export class RollCheck {
   }
 
   /**
-   * Connects to a voter as a follower would. The voter has responded only at its listener for controllers, and the ISRs do not
+   * Reaches a broker as a follower would. A voter has responded only at its listener for controllers, and the ISRs do not
    * show that nobody can fetch from it while it leads nothing or gets no records.
    */
   #reachAsBroker(round: Round, nodeId: number, reached: () => void): void {
     const { config, foundation } = this.#options;
     const broker = foundation.metadata.image.cluster.brokers.get(nodeId);
-    const route = broker?.isFenced === false ? routeToBroker(foundation.links, broker.endpoints) : null;
-    const isOtherVoter = nodeId !== config.nodeId && this.#voters().has(nodeId);
-    // A node that is only a controller may lack the settings of that listener.
-    if (route === null || !isOtherVoter || !config.roles.includes('broker')) return reached();
+    // A node that is only a controller may lack the settings of the listener between brokers.
+    if (broker?.isFenced !== false || nodeId === config.nodeId || !config.roles.includes('broker')) return reached();
+    const endpoint = broker.endpoints.find(({ name }) => name === config.interBrokerListener);
+    if (endpoint === undefined) {
+      const lack = `node ${nodeId} lacks the listener that inter.broker.listener.name names on node ${config.nodeId}`;
+      return this.#end(round, no(`${lack}; give all brokers that listener`));
+    }
+    // A broker without a vote has just responded at this endpoint.
+    if (!this.#voters().has(nodeId)) return reached();
     // The connection to the other listener has the id of the node.
     const peerId = -1 - nodeId;
-    round.peers.setAddress(peerId, route);
+    round.peers.setAddress(peerId, routeTo(foundation.links, endpoint, false));
     round.peers.open(peerId, (outcome) => {
       if (!('failure' in outcome)) return reached();
       const advice = 'check the address, TLS and login of inter.broker.listener.name';

@@ -90,4 +90,13 @@ test('a voter must also be reachable as a broker', (t) => {
   };
   t.mock.method(Peers.prototype, 'setAddress', withWrongPort);
   assert.match(all[0]!.roll().reason, /^node 1 cannot connect to node 2 as a broker/);
+  t.mock.restoreAll();
+
+  const brokersOf = Object.getOwnPropertyDescriptor(ClusterImage.prototype, 'brokers')!;
+  t.mock.getter(ClusterImage.prototype, 'brokers', function (this: ClusterImage) {
+    const brokers = new Map(brokersOf.get!.call(this) as ClusterImage['brokers']);
+    const broker = brokers.get(2)!;
+    return brokers.set(2, { ...broker, endpoints: broker.endpoints.map((one) => ({ ...one, name: 'OTHER' })) });
+  });
+  assert.match(all[0]!.roll().reason, /^node 2 lacks the listener/);
 });
