@@ -31,7 +31,8 @@ interface Round {
   /** The voters as the leader has named them. Null if it was not asked, or has not told. */
   namedVoters: Set<number> | null;
   asked: readonly number[];
-  silent: Set<number>;
+  /** The nodes that the round waits for, each with the reason to give at the deadline. */
+  silent: Map<number, string>;
   /** The end of the metadata that this node had applied when the round began. Every node must have it in its log. */
   readonly beganEnd: number;
   /** The end of the newest metadata that any node has applied. */
@@ -88,12 +89,12 @@ export class RollCheck {
       // An old connection could fail although its node runs again, so each round has new ones.
       peers: controlClient(ports, config.nodeId, { link: links.toControllers, requestTimeoutMs: ROUND_MS_MAX }),
       deadline: ports.clock.schedule(ROUND_MS_MAX, () => {
-        const [id] = round.silent;
-        this.#end(round, no(id === undefined ? 'this node is behind with the metadata' : silence(id)));
+        const [reason = 'this node is behind with the metadata'] = round.silent.values();
+        this.#end(round, no(reason));
       }),
       namedVoters: null,
       asked: [],
-      silent: new Set(),
+      silent: new Map(),
       beganEnd: this.#appliedEnd,
       appliedEnd: 0,
     };
@@ -111,7 +112,7 @@ export class RollCheck {
     const { metadata, links } = this.#options.foundation;
     const leader = listNodes(metadata, links).find(({ nodeId }) => nodeId === metadata.leadership.leaderId);
     if (leader === undefined) return this.#askNodes(round);
-    round.silent.add(leader.nodeId);
+    round.silent.set(leader.nodeId, silence(leader.nodeId));
     round.peers.setAddress(leader.nodeId, leader.route);
     round.peers.send(leader.nodeId, DESCRIBE_QUORUM, ABOUT_METADATA, (outcome) => {
       if (this.#round !== round) return;
@@ -126,7 +127,7 @@ export class RollCheck {
   #askNodes(round: Round): void {
     const { config, foundation, askItself } = this.#options;
     const asked = (round.asked = this.#nodeIds());
-    round.silent = new Set(asked);
+    round.silent = new Map(asked.map((id) => [id, silence(id)]));
     for (const { nodeId, route } of listNodes(foundation.metadata, foundation.links, this.#voters())) {
       if (nodeId === config.nodeId || !asked.includes(nodeId) || this.#round !== round) continue;
       round.peers.setAddress(nodeId, route);
@@ -176,11 +177,10 @@ export class RollCheck {
     // The connection to the other listener has the id of the node.
     const peerId = -1 - nodeId;
     round.peers.setAddress(peerId, routeTo(foundation.links, endpoint, false));
-    round.peers.open(peerId, (outcome) => {
-      if (!('failure' in outcome)) return reached();
-      const advice = 'check the address, TLS and login of inter.broker.listener.name';
-      this.#end(round, no(`node ${config.nodeId} cannot connect to node ${nodeId} as a broker; ${advice}`));
-    });
+    const advice = 'check the address, TLS and login of inter.broker.listener.name';
+    const reason = `node ${config.nodeId} cannot connect to node ${nodeId} as a broker; ${advice}`;
+    round.silent.set(nodeId, reason);
+    round.peers.open(peerId, (outcome) => ('failure' in outcome ? this.#end(round, no(reason)) : reached()));
   }
 
   #end(round: Round, verdict: Verdict): void {

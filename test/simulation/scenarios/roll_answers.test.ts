@@ -90,6 +90,10 @@ test('a voter must also be reachable as a broker', (t) => {
   };
   t.mock.method(Peers.prototype, 'setAddress', withWrongPort);
   assert.match(all[0]!.roll().reason, /^node 1 cannot connect to node 2 as a broker/);
+  // A firewall can drop the packets instead of refusing them.
+  t.mock.restoreAll();
+  t.mock.method(Peers.prototype, 'open', () => {});
+  assert.match(all[0]!.roll().reason, /^node 1 cannot connect to node 2 as a broker/);
   t.mock.restoreAll();
 
   const brokersOf = Object.getOwnPropertyDescriptor(ClusterImage.prototype, 'brokers')!;
