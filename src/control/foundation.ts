@@ -77,7 +77,7 @@ export function layFoundation(ports: ControlPorts, config: NodeConfig): Foundati
     directories,
     controllerEndpoints,
     metadata: metadata.member,
-    fitness: voterFitness(metadata, memory.ofControl.columns, config),
+    fitness: voterFitness(metadata, memory.ofControl.columns, config, ports.clock),
     stalls,
     links,
   });

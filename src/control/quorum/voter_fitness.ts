@@ -1,13 +1,27 @@
 import type { NodeConfig } from '../../config/node_config.ts';
 import { ImageView } from '../../controller/cluster_view.ts';
 import { isActive, mayDestroyRecords } from '../../metadata/cluster_image.ts';
+import type { Clock } from '../../port/clock.ts';
 import type { VoterFitness } from '../../seeds/members/voter_selection.ts';
 import type { PartitionColumns } from '../../shared-memory/partition_columns.ts';
 import type { ClusterMetadata } from '../cluster_metadata.ts';
 
-export function voterFitness(metadata: ClusterMetadata, columns: PartitionColumns, config: NodeConfig): VoterFitness {
+export function voterFitness(
+  metadata: ClusterMetadata,
+  columns: PartitionColumns,
+  config: NodeConfig,
+  clock: Pick<Clock, 'monotonicMs'>,
+): VoterFitness {
+  /** When each node last looked like a former controller. */
+  const seenMs = new Map<number, number>();
   return {
-    isOnlyBroker: (nodeId) => isFormerController(metadata, nodeId),
+    isOnlyBroker(nodeId) {
+      const { brokers, controllers } = metadata.image.cluster;
+      const nowMs = clock.monotonicMs();
+      if (isFormerController(metadata, nodeId)) seenMs.set(nodeId, nowMs);
+      else if (brokers.get(nodeId)?.incarnationId === controllers.get(nodeId)?.incarnationId) seenMs.delete(nodeId);
+      return nowMs - (seenMs.get(nodeId) ?? -Infinity) < REMEMBERED_MS;
+    },
     hasUncheckedReplicas: (nodeId) =>
       !metadata.image.cluster.brokers.has(nodeId) &&
       new ImageView(metadata.image, columns, config).idsWithReplicas().has(nodeId),
@@ -24,3 +38,9 @@ export function isFormerController({ image, kraftVersion }: ClusterMetadata, nod
   if (kraftVersion === 0 || controller === undefined || !isActive(broker) || mayDestroyRecords(broker)) return false;
   return controller.incarnationId !== broker!.incarnationId;
 }
+
+/**
+ * A broker is inactive while it stops or starts, but still fetches. Its registrations then look like those of a node that has
+ * become a pure controller, so such a node must count again after a while.
+ */
+const REMEMBERED_MS = 120_000;

@@ -1,0 +1,21 @@
+import { equal } from 'node:assert/strict';
+import { test } from 'node:test';
+import { voterFitness } from '../../../src/control/quorum/voter_fitness.ts';
+
+test('a node that runs only as a broker still counts as one during a restart, until it has both roles again', () => {
+  const broker = { incarnationId: 'AAAAAAAAgAAAAAAAAAAAAQ', isFenced: false, isInControlledShutdown: false };
+  const controller = { incarnationId: 'AAAAAAAAgAAAAAAAAAAAAg' };
+  const cluster = { brokers: new Map([[1, broker]]), controllers: new Map([[1, controller]]) };
+  let nowMs = 0;
+  const clock = { monotonicMs: () => nowMs };
+  const fitness = voterFitness({ kraftVersion: 1, image: { cluster } } as never, {} as never, {} as never, clock);
+  equal(fitness.isOnlyBroker(1), true);
+  broker.isFenced = true;
+  equal(fitness.isOnlyBroker(1), true);
+  nowMs += 120_000;
+  equal(fitness.isOnlyBroker(1), false, 'it may have become a pure controller');
+  broker.isFenced = false;
+  equal(fitness.isOnlyBroker(1), true);
+  broker.incarnationId = controller.incarnationId;
+  equal(fitness.isOnlyBroker(1), false);
+});
