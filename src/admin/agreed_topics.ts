@@ -61,6 +61,9 @@ function changeIn(other: TopicMetadata, own: TopicMetadata): string | null {
   const states = new Map(own.partitions.map((one) => [one.partitionIndex, one]));
   const hasMoved = other.partitions.some(({ partitionIndex, leaderId, leaderEpoch }) => {
     const state = states.get(partitionIndex)!;
+    // A leader whose log is offline names no leader, and the epoch before its own. No wait would change that.
+    const isOffline = state.leaderId < 0 && state.offlineReplicas.includes(leaderId);
+    if (isOffline && leaderEpoch === state.leaderEpoch + 1) return false;
     return leaderEpoch > state.leaderEpoch && leaderId !== state.leaderId;
   });
   return hasMoved ? 'a newer leader' : null;
