@@ -37,7 +37,7 @@ export function rejectionOf(
   const kind = KINDS.find(([, names]) => names.test(name))?.[0] ?? 'invalid';
   const resource = /^(TOPIC|GROUP|CLUSTER)_AUTHORIZATION_FAILED$/.exec(name)?.[1]?.toLowerCase();
   const denial = needed && resource && `This needs the permission ${needed} on the ${resource}`;
-  const advice = name.endsWith('_LEADER_EPOCH') && 'Not all brokers know its latest leader epoch yet; try again';
+  const advice = ADVICE.find(([names]) => names.test(name))?.[1];
   const why = (denial || told || advice || errorMessage(errorCode)).replace(/\.$/, '');
   return new AdminError(kind, `${subject}: ${why} (${name})`, errorCode);
 }
@@ -64,6 +64,15 @@ export async function unlessDenied<Result>(work: Promise<Result>): Promise<Resul
   if (result.kind === 'denied') return null;
   throw result;
 }
+
+/** For the error codes whose usual texts would mislead. */
+const ADVICE: readonly (readonly [RegExp, string])[] = [
+  [/_LEADER_EPOCH$/, 'Not all brokers know its latest leader epoch yet; try again'],
+  [
+    /^NOT_COORDINATOR$/,
+    "The coordinator has moved, or has a full disk or an unreadable log; see 'millrace cluster status'",
+  ],
+];
 
 /** The first row that matches the name of an error code gives its kind. */
 const KINDS: readonly (readonly [FailureKind, RegExp])[] = [

@@ -1,4 +1,4 @@
-import { doesNotMatch, equal } from 'node:assert/strict';
+import { doesNotMatch, equal, match } from 'node:assert/strict';
 import { test } from 'node:test';
 import { rejectionOf } from '../../src/admin/admin_error.ts';
 import { ErrorCode } from '../../src/protocol/errors.ts';
@@ -10,4 +10,8 @@ test('only a denial names the permission that the request needs', () => {
     'a-0: This needs the permission Read on the topic (TOPIC_AUTHORIZATION_FAILED)',
   );
   doesNotMatch(messageOf(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION), /permission/);
+});
+
+test('NOT_COORDINATOR names a bad disk as a cause', () => {
+  match(rejectionOf({ errorCode: ErrorCode.NOT_COORDINATOR }, 'group g').message, /full disk.*cluster status/);
 });
