@@ -62,6 +62,8 @@ export class GroupMember {
   #assignedCounts: Map<string, number> | null = null;
   /** What the metadata of a commit holds. It shrinks each time that it exceeds `offset.metadata.max.bytes`. */
   #metadata: CommitMetadata = 'trail and count';
+  /** How often SyncGroup has got NOT_COORDINATOR during this join. A move explains one, but a full disk repeats it. */
+  #refusedSyncs = 0;
   #failure: Error | null = null;
   /** The coordinator that was found last. */
   #coordinator: number | null = null;
@@ -90,6 +92,7 @@ export class GroupMember {
     if (this.#failure !== null) throw this.#failure;
     this.#heart?.[Symbol.dispose]();
     this.#marked.clear();
+    this.#refusedSyncs = 0;
     const heart = (this.#heart = this.#cluster.fork());
     const attempt = () => this.#atCoordinator(heart, (nodeId) => this.#joinWatching(heart, nodeId, signal));
     let partitions: TopicPartition[] | null = null;
@@ -268,6 +271,7 @@ export class GroupMember {
         const mayPass = error instanceof AdminError && error.kind === 'unavailable';
         // A coordinator that cannot write responds too, but fails each rebalance.
         if (!hasResponded || !mayPass || error.errorCode === ErrorCode.COORDINATOR_NOT_AVAILABLE) throw error;
+        if (error.errorCode === ErrorCode.NOT_COORDINATOR && this.#refusedSyncs > 1) throw error;
         // A proxy may cut every join, and no timeout ends that.
         if (error.errorCode === null && !signal.aborted) heart.options.onDelay?.(error.message);
         return null;
@@ -296,6 +300,7 @@ export class GroupMember {
     const assignments = joined.leader === joined.memberId ? await this.#assign(cluster, nodeId, joined) : [];
     const sync = { ...this.#identity, protocolType: 'consumer', protocolName: joined.protocolName, assignments };
     const synced = await cluster.ask(nodeId, SYNC_GROUP, sync, TIMEOUTS.rebalanceTimeoutMs);
+    if (synced.errorCode === ErrorCode.NOT_COORDINATOR) this.#refusedSyncs++;
     if (!this.#isCurrent(synced)) return null;
     const assigned = partitionsOf(decode(consumerProtocolAssignment, synced.assignment)?.assignedPartitions);
     // Some clients assign their own topics to all members. A commit there would hide records from them.

@@ -247,13 +247,13 @@ test('a leader assigns the partitions that its coordinator knows, whatever anoth
   }
 });
 
-/** Joins where each JoinGroup waits for 5 s and gets the next error code. The member has a patience of 2 s. */
+/** Joins where each JoinGroup and SyncGroup waits for 5 s and gets the next error code. The member has a patience of 2 s. */
 function joinSlowly(errorCodes: ErrorCode[]): Promise<unknown> {
   let nowMs = 0;
   const cluster = clusterWith(async () => {
     for (let second = 0; second < 5; second++) await setImmediate();
     nowMs += 5000;
-    return { errorCode: errorCodes.shift() ?? ErrorCode.GROUP_MAX_SIZE_REACHED };
+    return { errorCode: errorCodes.shift() ?? ErrorCode.GROUP_MAX_SIZE_REACHED, leader: 'other' };
   });
   const options = { requestTimeoutMs: Infinity, clock: { monotonicMs: () => nowMs } };
   Object.assign(cluster, { options, pause: () => setImmediate() });
@@ -269,6 +269,12 @@ test('a join ends if the coordinator cannot store, or stays away', async () => {
   const cluster = clusterWith(() => ({ errorCode: ErrorCode.NOT_COORDINATOR }));
   Object.assign(cluster, { pause: () => setImmediate() });
   await rejects(new GroupMember(cluster, 'g', [], 50).join(new AbortController().signal), /NOT_COORDINATOR/);
+});
+
+test('a join ends if a full disk fails one slow rebalance after another', async () => {
+  const rebalance = [ErrorCode.NONE, ErrorCode.NOT_COORDINATOR];
+  await rejects(joinSlowly([...rebalance]), /GROUP_MAX_SIZE_REACHED/);
+  await rejects(joinSlowly([...rebalance, ...rebalance]), /NOT_COORDINATOR/);
 });
 
 test('a join does not wait for a coordinator that hangs', async () => {
