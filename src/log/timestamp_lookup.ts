@@ -5,7 +5,7 @@ import type { RowSnapshot } from '../shared-memory/partition_table.ts';
 import { SegmentEntry } from '../shared-memory/segment_lists.ts';
 import { BatchFinder, copyRow } from './batch_finder.ts';
 import type { FindStatus, ReaderContext } from './batch_finder.ts';
-import { batchIsEmpty, batchIsLegacy, batchMaxTimestamp } from './batch_header.ts';
+import { batchIsEmpty, batchIsLegacy, batchMaxTimestamp, hasRightCrc } from './batch_header.ts';
 import type { Decompressor } from './decompressor.ts';
 import type { DiskOperation } from './disk_operation.ts';
 import { IndexSearch } from './index_search.ts';
@@ -378,6 +378,9 @@ export class TimestampLookup implements DiskOperation {
 
   #readRecords(): boolean {
     const view = new DataView(this.#records.buffer);
+    if (!hasRightCrc(this.#records, view, 0, view.byteLength, this.#context.kernels)) {
+      return this.#unreadable('corrupt');
+    }
     if (batchIsEmpty(view, 0)) {
       this.#hasMetEmptied = true;
       return this.#visited(null);

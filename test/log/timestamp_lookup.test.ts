@@ -3,10 +3,12 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { BatchFinder } from '../../src/log/batch_finder.ts';
 import { listOffsetsTimestamp, TimestampResult } from '../../src/log/read_position.ts';
+import { segmentPath } from '../../src/log/segment_names.ts';
+import { BASE_TIMESTAMP_AT } from '../../src/protocol/record_batch.ts';
 import { IndexTailReader, timeEntriesMax } from '../../src/shared-memory/index_tail.ts';
 import { realCodecs } from '../platform/real_codecs.ts';
 import { inArena, makeBatch, withoutRecords } from './batches.ts';
-import { LogMachine } from './log_machine.ts';
+import { directory, LogMachine } from './log_machine.ts';
 
 const codecs = realCodecs();
 const START_MS = 1000;
@@ -47,6 +49,14 @@ test('the newest record is found while the owner adds an index entry', (t) => {
   }
   t.mock.method(IndexTailReader.prototype, 'floorOffset', afterAppend);
   assert.equal(find(3), 3);
+});
+
+test('a record whose timestamp is damaged is not skipped', () => {
+  const { machine, append, find } = timedLog();
+  append(4);
+  // This makes the second record 256 ms older.
+  machine.storage.file(segmentPath(directory, 0, '.log'))!.flipBit(BATCH_BYTES + BASE_TIMESTAMP_AT + 6, 0);
+  assert.deepEqual([0, 1, 2].map(find), [0, 'failed', 2]);
 });
 
 test('a record is found if the time index of the active segment cannot be opened', () => {
