@@ -36,7 +36,9 @@ describe('the console of a broker with TLS', { skip }, () => {
     await ui.finish('Save');
     await ui.press('Edit', await ui.row('listener.name.ssl.ssl.keystore.type', 'broker'));
     await ui.fill({ Action: ['unset'] });
-    await ui.finish('Save');
+    await ui.press('Save');
+    await ui.see('broker 1 goes back to ssl.keystore.type of its start file');
+    await ui.finish('Close');
   });
 
   test("a listener's own value is edited only in its row, and that of HTTP not at all", async () => {
