@@ -1,3 +1,4 @@
+import type { PeerFailure } from '../client/peer_request.ts';
 import { errorMessage, errorName, ErrorCode } from '../protocol/errors.ts';
 
 /** What the user can do about a failure. Only `unavailable` may go away by itself. */
@@ -13,6 +14,16 @@ export class AdminError extends Error {
     super(message);
     this.kind = kind;
     this.errorCode = errorCode;
+  }
+}
+
+/** A request has gone without a response. */
+export class UnansweredError extends AdminError {
+  readonly outcome: PeerFailure;
+
+  constructor(message: string, outcome: PeerFailure) {
+    super('unavailable', message);
+    this.outcome = outcome;
   }
 }
 

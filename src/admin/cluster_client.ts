@@ -8,7 +8,7 @@ import type { Timer } from '../port/clock.ts';
 import { ApiKey, apiName } from '../protocol/api_keys.ts';
 import { metadataRequest, metadataResponse, type MetadataResponse } from '../protocol/schema/03_metadata.ts';
 import type { Decoded, Encodable, Fields, Message } from '../protocol/schema_language.ts';
-import { AdminError } from './admin_error.ts';
+import { AdminError, UnansweredError } from './admin_error.ts';
 import { lostResponseAdvice } from './lost_response.ts';
 import type { MissingNode } from './shapes/common.ts';
 
@@ -48,8 +48,6 @@ export class ClusterClient implements Disposable {
   readonly options: ClusterOptions;
   /** Number of responses that `mayDecode` has refused. To `gather`, their brokers look unavailable. */
   refusedResponses = 0;
-  /** Why a request has last gone without a response. An `AdminError` has that only as text. */
-  lastFailure: PeerFailure | null = null;
   readonly #peers: Peers;
   readonly #versions = new Map<number, Promise<ServedVersions>>();
   /** Rejects each call that waits. */
@@ -166,7 +164,7 @@ export class ClusterClient implements Disposable {
     for (const nodeId of Array.from(this.#known).sort((one, other) => rankOf(one) - rankOf(other))) {
       const address = this.#addressOf(nodeId);
       // A server of the options is usually a broker too. One timeout is enough for their address.
-      if (failures.get(address) instanceof TimeoutError && !this.#peers.hasConnection(nodeId)) continue;
+      if (isTimeout(failures.get(address)) && !this.#peers.hasConnection(nodeId)) continue;
       try {
         // This renews a login that is due, while a failure can still lead to the next broker.
         this.#versions.delete(nodeId);
@@ -286,15 +284,11 @@ export class ClusterClient implements Disposable {
       this.#timer.plan();
     });
     if (!('failure' in outcome)) return outcome;
-    this.lastFailure = outcome;
     if (outcome.cause === 'no-memory') this.refusedResponses++;
     this.#versions.delete(nodeId);
     this.#moveToEnd(nodeId);
     const why = this.options.explain(outcome, apiName(apiKey), timeoutMs);
-    const message = `${this.nameOf(nodeId)} ${why}${lostResponseAdvice(apiKey, outcome, isDryRun)}`;
-    throw outcome.failure === 'timed-out'
-      ? new TimeoutError('unavailable', message)
-      : new AdminError('unavailable', message);
+    throw new UnansweredError(`${this.nameOf(nodeId)} ${why}${lostResponseAdvice(apiKey, outcome, isDryRun)}`, outcome);
   }
 
   /** Moves all ids with the address of this node, and keeps their order. */
@@ -320,8 +314,8 @@ export class ClusterClient implements Disposable {
   }
 }
 
-class TimeoutError extends AdminError {}
-
+const isTimeout = (error: unknown): boolean =>
+  error instanceof UnansweredError && error.outcome.failure === 'timed-out';
 const cancelled = (): AdminError => new AdminError('unavailable', 'the request was cancelled');
 
 const METADATA = { request: metadataRequest, response: metadataResponse };

@@ -200,7 +200,8 @@ export class PeerConnection implements SocketEvents {
 
   #lost(failure: PeerFailure): void {
     const { link, endpoint } = this.#options;
-    if (this.#phase !== 'greeting' || link.tls === null) return this.end(this.#isIdle ? null : failure);
+    if (this.#phase !== 'greeting') return this.end(this.#isIdle ? null : failure);
+    if (link.tls === null) return this.end({ ...failure, closedAfterAccept: true });
     // The failure stays `unreachable`, because a node that ends at this moment looks the same.
     link.tried?.(endpoint, CLOSED_AFTER_HANDSHAKE);
     this.end({ ...failure, closedAfterHandshake: true });

@@ -64,6 +64,8 @@ export interface PeerFailure {
   readonly awaitedCredentials?: true;
   /** True if the node has closed the connection between TLS and its first response. In TLS 1.3, a refused certificate looks so. */
   readonly closedAfterHandshake?: true;
+  /** True if the node has accepted a connection without TLS, and closed it before its first response, as at a connection limit. */
+  readonly closedAfterAccept?: true;
 }
 
 /** Whether the node was reached, but TLS or the login has failed. */

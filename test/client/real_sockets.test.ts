@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import type { AddressInfo } from 'node:net';
+import { createServer as createPlainServer, type AddressInfo } from 'node:net';
 import os from 'node:os';
 import { test } from 'node:test';
 import { createServer } from 'node:tls';
@@ -101,4 +101,19 @@ test('a certificate that is refused in TLS 1.3 is reported to the link, but a cl
   assert.match(problems.join(), /refuses the certificate of this node/);
   assert.equal((await openTo(port)).closedAfterHandshake, undefined);
   assert.equal(problems.length, 1);
+});
+
+test('a node that closes a new connection without TLS is told apart from one that is down', async () => {
+  const server = createPlainServer((socket) => socket.once('data', () => socket.destroy()));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const { port } = server.address() as AddressInfo;
+  const open = (): Promise<PeerFailure> => {
+    const peers = newPeers();
+    peers.setAddress(2, { host: '127.0.0.1', port });
+    return new Promise((failed) => peers.open(2, (outcome) => failed(outcome as PeerFailure)));
+  };
+  const closed = await open();
+  await once(server.close(), 'close');
+  assert.equal(closed.closedAfterAccept, true);
+  assert.equal((await open()).closedAfterAccept, undefined);
 });

@@ -1,5 +1,5 @@
-import { AdminError, orFailure, type Rejectable } from '../../admin/admin_error.ts';
-import { isUnsecured, type Endpoint, type PeerFailure } from '../../client/peer_request.ts';
+import { AdminError, orFailure, UnansweredError, type Rejectable } from '../../admin/admin_error.ts';
+import { isUnsecured, type Endpoint } from '../../client/peer_request.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
 import { DESCRIBE_STALLS } from '../../protocol/schema/millrace/20009_describe_stalls.ts';
 import type { ServerHost } from '../http_part.ts';
@@ -9,7 +9,7 @@ import { HttpError } from './responses.ts';
 import { within } from './time_limit.ts';
 
 type Host = ServerHost & { readonly node: ObservedNode };
-/** How a question has ended. It is `refused` if TLS, the login or an ACL has stopped it. */
+/** How a question has ended. It is `refused` if TLS, the login, an ACL or a connection limit has stopped it. */
 type Outcome = 'answered' | 'refused' | 'silent';
 
 /**
@@ -76,19 +76,23 @@ export class Isolation {
     cluster.learn(nodeId, endpoint);
     const told = await orFailure(cluster.ask(nodeId, DESCRIBE_STALLS, { ofAllNodes: false }));
     this.#asking.delete(nodeId);
-    this.#outcomes.set(nodeId, outcomeOf(told, cluster.lastFailure));
+    this.#outcomes.set(nodeId, this.#outcomeOf(told));
     if (told instanceof AdminError && NO_DESCRIPTOR.test(told.message)) {
       this.#unaskedMs = this.#host.clock.monotonicMs();
     }
     if (told instanceof AdminError || told.appliedEnd <= this.#newest.appliedEnd) return;
     this.#newest = { nodeId, appliedEnd: told.appliedEnd };
   }
-}
 
-function outcomeOf({ errorCode }: Rejectable | AdminError, failure: PeerFailure | null): Outcome {
-  if (errorCode === ErrorCode.NONE) return 'answered';
-  if (errorCode === ErrorCode.CLUSTER_AUTHORIZATION_FAILED) return 'refused';
-  return failure && (isUnsecured(failure) || failure.awaitedCredentials) ? 'refused' : 'silent';
+  #outcomeOf(told: Rejectable | AdminError): Outcome {
+    if (told.errorCode === ErrorCode.NONE) return 'answered';
+    if (told.errorCode === ErrorCode.CLUSTER_AUTHORIZATION_FAILED) return 'refused';
+    if (!(told instanceof UnansweredError)) return 'silent';
+    const { outcome } = told;
+    // A proxy for a dead broker closes connections too. Without logins, that doubt is not worth losing the console in an outage.
+    const isTurnedAway = outcome.closedAfterAccept && this.#host.node.config.http.isSecured;
+    return isTurnedAway || isUnsecured(outcome) || outcome.awaitedCredentials ? 'refused' : 'silent';
+  }
 }
 
 /** The Kerberos library gives only the text of the error. */
@@ -100,6 +104,6 @@ const WAIT_MS = 1000;
 /** After this time, a further round has ended, or the request waits for one. */
 const DOUBT_MS = 2 * KNOWN_MS;
 const SHUT_OUT =
-  'this node is cut off from the controllers, and cannot check its metadata, because its TLS, login or ACLs fail at the other brokers; use another node';
+  'this node is cut off from the controllers, and cannot check its metadata, because the other brokers refuse its connections, TLS, login or requests; use another node';
 const UNASKED =
   'this node is cut off from the controllers, and lacks the file descriptors to check its metadata; use another node';

@@ -1,8 +1,9 @@
 import { equal, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import v8 from 'node:v8';
-import { AdminError } from '../../../src/admin/admin_error.ts';
+import { AdminError, UnansweredError } from '../../../src/admin/admin_error.ts';
 import { ClusterClient } from '../../../src/admin/cluster_client.ts';
+import type { PeerFailure } from '../../../src/client/peer_request.ts';
 import { Isolation } from '../../../src/http/api/isolation.ts';
 import type { ApiHost } from '../../../src/http/api/route.ts';
 import { ApiKey } from '../../../src/protocol/api_keys.ts';
@@ -64,18 +65,17 @@ test('a node without controllers refuses while brokers do not let it ask, unless
   const down = { failure: 'unreachable' };
   let outcomes: readonly object[] = [];
   const ofNode = () => ({
-    lastFailure: null as object | null,
     learn() {},
     ask(nodeId: number) {
       const outcome = outcomes[nodeId]!;
       if (!('failure' in outcome)) return Promise.resolve(outcome);
-      this.lastFailure = outcome;
-      return Promise.reject(new AdminError('unavailable', 'cannot be asked'));
+      return Promise.reject(new UnansweredError('cannot be asked', outcome as PeerFailure));
     },
     [Symbol.dispose]() {},
   });
   const clock = new ManualClock();
-  const node = { isOutOfTouch: true, metadataEnd: 10, config: { nodeId: 9, links: { lendsToBrokers: false } } };
+  const config = { nodeId: 9, links: { lendsToBrokers: false }, http: { isSecured: true } };
+  const node = { isOutOfTouch: true, metadataEnd: 10, config };
   const brokers = () => new Map(outcomes.entries());
   const isolation = new Isolation({ node, clock } as unknown as ApiHost, { ofNode, brokers } as never);
   const admits = async (...next: object[]): Promise<boolean> => {
@@ -88,6 +88,10 @@ test('a node without controllers refuses while brokers do not let it ask, unless
   equal(await admits({ failure: 'timed-out', awaitedCredentials: true }, down), false);
   equal(await admits(refused, { errorCode: ErrorCode.NONE, appliedEnd: 10 }), true);
   equal(await admits({ errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED, appliedEnd: 0 }), false);
-  node.config.links.lendsToBrokers = true;
+  const atLimit = { failure: 'unreachable', closedAfterAccept: true };
+  equal(await admits(atLimit, down), false);
+  config.http.isSecured = false;
+  equal(await admits(atLimit, down), true);
+  config.links.lendsToBrokers = true;
   equal(await admits(refused), true);
 });
