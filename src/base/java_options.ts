@@ -31,9 +31,15 @@ export function javaSecurityOption(
   return null;
 }
 
+/** Returns the names of all properties that are set with `-DNAME=VALUE`. */
+export function javaPropertyNames(variables: Variables): string[] {
+  return [...new Set(JAVA_VARIABLES.flatMap((variable) => variables[variable]?.match(PROPERTY_NAME) ?? []))];
+}
+
 /** Removes the options that `javaSecurityOption` finds from the text of a variable. */
 export function withoutSecurityOptions(text: string): string {
   return text.replace(OPTION, '');
 }
 
+const PROPERTY_NAME = /(?<=(?:^|[\s"'])-D)[\w.]+(?==\S)/g;
 const OPTION = /-Djava\.security\.(auth\.login\.config|krb5\.conf|krb5\.realm)==?["']?([^\s"']+)/g;

@@ -1,4 +1,6 @@
-// Strimzi's handler reads its checks from the login module or the environment. They stay there when an operator removes that handler.
+// Strimzi's handler reads its checks from the login module, the environment or Java's properties. They stay there when an
+// operator removes that handler.
+import { javaPropertyNames, type Variables } from '../base/java_options.ts';
 import type { NodeConfig } from './node_config.ts';
 import type { ConfigFindings } from './problems.ts';
 import type { MechanismConfig } from './sasl_config.ts';
@@ -12,15 +14,17 @@ export function checkStrimziOptions({ options }: MechanismConfig): ConfigFinding
 
 /** Other programs use the prefix `OAUTH_` too, so this looks only at the variables that check tokens or name their users. */
 export function checkStrimziVariables(
-  environment: Readonly<Record<string, string | undefined>>,
+  environment: Variables,
   { listeners }: NodeConfig,
   findings: ConfigFindings,
 ): void {
   if (!listeners.some(({ sasl }) => sasl?.mechanisms.some(({ name }) => name === 'OAUTHBEARER'))) return;
-  const names = Object.keys(environment).filter((name) => TOKEN_VARIABLES.test(name) && environment[name]);
-  const { errors, warnings } = findingsOf('environment variable', names);
-  findings.errors.push(...errors);
-  findings.warnings.push(...warnings);
+  const variables = Object.keys(environment).filter((name) => TOKEN_VARIABLES.test(name) && environment[name]);
+  const options = javaPropertyNames(environment).filter((name) => TOKEN_VARIABLES.test(name));
+  for (const found of [findingsOf('environment variable', variables), findingsOf('Java option', options)]) {
+    findings.errors.push(...found.errors);
+    findings.warnings.push(...found.warnings);
+  }
 }
 
 function findingsOf(kind: string, names: readonly string[]): ConfigFindings {

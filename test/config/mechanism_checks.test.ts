@@ -113,8 +113,13 @@ test("Strimzi's check of claims stops the start, and its other options are warne
   assert.doesNotMatch(having('clientId=a').warnings, /Strimzi/);
 });
 
-test("Strimzi's environment variables count like its options, on a node that accepts tokens", () => {
-  const environment = { OAUTH_CUSTOM_CLAIM_CHECK: '@.org == 1', OAUTH_USERNAME_CLAIM: 'email', OAUTH_SECRET: 'a' };
+test("Strimzi's environment variables and Java options count like its JAAS options, on a node that accepts tokens", () => {
+  const environment = {
+    OAUTH_CUSTOM_CLAIM_CHECK: '@.org == 1',
+    OAUTH_USERNAME_CLAIM: 'email',
+    OAUTH_SECRET: 'a',
+    KAFKA_OPTS: `-Doauth.check.audience=true "-Doauth.custom.claim.check=@.org == 1" -Doauth.client.id=a`,
+  };
   const listeners = 'listeners=PLAINTEXT://127.0.0.1:9092,SASL_PLAINTEXT://127.0.0.1:9094';
   const having = (mechanism: string) =>
     resolveFile([listeners, KEYS, ISSUER, AUDIENCE, `sasl.enabled.mechanisms=${mechanism}`].join('\n'), {
@@ -123,6 +128,8 @@ test("Strimzi's environment variables count like its options, on a node that acc
   const { errors, warnings } = having('OAUTHBEARER');
   assert.match(errors.join(), /OAUTH_CUSTOM_CLAIM_CHECK would decide who/);
   assert.match(warnings.join(), /no effect: OAUTH_USERNAME_CLAIM;/);
+  assert.match(errors.join(), /Java option oauth\.custom\.claim\.check would decide who/);
+  assert.match(warnings.join(), /no effect: oauth\.check\.audience;/);
   assert.deepEqual(having('SCRAM-SHA-256').errors, []);
 });
 
