@@ -8,16 +8,16 @@ import { isError } from '../thrown_values.ts';
 export function diskErrorOf(error: unknown, operation: string, path: string): DiskError {
   const { code, errno } = error as NodeJS.ErrnoException;
   if (!isError(error) || typeof errno !== 'number' || code === undefined) throw error;
-  return new DiskError(nameOf(code, errno), operation, path);
+  return new DiskError(codeOf(error), operation, path);
 }
 
 /** Returns the message of an error, with the name of the cause where Node has only its number. */
-export function messageWithCause({ message, code, errno }: NodeJS.ErrnoException): string {
-  return code === undefined || errno === undefined ? message : message.replace(code, nameOf(code, errno));
+export function messageWithCause(error: NodeJS.ErrnoException): string {
+  return error.code === undefined ? error.message : error.message.replace(error.code, codeOf(error));
 }
 
 /** libuv has no name for some errors, such as EDQUOT and ESTALE. Node then says `UNKNOWN` or `Unknown system error -122`. */
-function nameOf(code: string, errno: number): string {
+export function codeOf({ code = 'unknown', errno = 0 }: NodeJS.ErrnoException): string {
   if (!/^unknown/i.test(code)) return code;
   return Object.entries(constants.errno).find(([, number]) => number === -errno)?.[0] ?? code;
 }

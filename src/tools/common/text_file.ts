@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { UnreadableFile } from '../../config/secrets.ts';
 import { pathSlips } from '../../config/slips.ts';
+import { codeOf } from '../../platform/disk/disk_error.ts';
 
 /** A text with the encoding in which it was stored. A byte order mark is its first character. */
 export interface EncodedText {
@@ -26,7 +27,7 @@ export function readText(path: string): string | UnreadableFile {
     const decoded = decodeFile(readFileSync(path));
     return typeof decoded === 'string' ? new UnreadableFile(decoded) : decoded.text.replace(/^\ufeff/, '');
   } catch (error) {
-    return new UnreadableFile((error as NodeJS.ErrnoException).code ?? 'unknown');
+    return new UnreadableFile(codeOf(error as Error));
   }
 }
 

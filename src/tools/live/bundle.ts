@@ -6,6 +6,7 @@ import type { ClusterClient } from '../../admin/cluster_client.ts';
 import { bytesText } from '../../base/figures.ts';
 import { visibleJson, visibleText } from '../../base/visible_text.ts';
 import type { Report } from '../common/cluster_command.ts';
+import { writeError } from '../common/file_errors.ts';
 import type { Output } from '../common/output.ts';
 import { Progress } from '../common/progress.ts';
 import { PARTS } from './bundle_parts.ts';
@@ -74,11 +75,8 @@ async function writeNew(file: string, bytes: Uint8Array): Promise<void> {
     await handle.writeFile(bytes);
   } catch (error) {
     if (isCreated) await rm(file, { force: true });
-    const { code, message } = error as NodeJS.ErrnoException;
-    throw new AdminError(
-      'invalid',
-      code === 'EEXIST' ? `${file} exists already; name a new file` : `cannot write ${file}: ${message}`,
-    );
+    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw writeError(file, error as Error);
+    throw new AdminError('invalid', `${file} exists already; name a new file`);
   }
 }
 

@@ -13,6 +13,7 @@ import { visibleText } from '../../base/visible_text.ts';
 import type { ParsedClientOptions } from '../common/client_arguments.ts';
 import type { Report, Session } from '../common/cluster_command.ts';
 import { FAILED } from '../common/command_result.ts';
+import { readError } from '../common/file_errors.ts';
 import { hasIgnoredHangUp } from '../common/interruption.ts';
 import type { Output } from '../common/output.ts';
 import { Progress } from '../common/progress.ts';
@@ -94,7 +95,7 @@ function checkReadable(path: string): void {
   try {
     accessSync(path, constants.R_OK);
   } catch (error) {
-    throw new AdminError('invalid', cannotRead(path, (error as NodeJS.ErrnoException).code!));
+    throw readError(path, error as Error);
   }
   if (statSync(path).isDirectory()) throw new AdminError('invalid', cannotRead(path, 'EISDIR'));
 }
@@ -140,8 +141,8 @@ class Feed {
           const advice = lacksPartition ? '; add partitions to it, or use --repartition' : '';
           throw new AdminError(error.kind, `${place}: ${error.message}${advice}`);
         }
-        const { syscall, code } = error as NodeJS.ErrnoException;
-        throw syscall === undefined ? error : new AdminError('invalid', cannotRead(name, code!));
+        const { syscall } = error as NodeJS.ErrnoException;
+        throw syscall === undefined ? error : readError(name, error as Error);
       }
     }
   }

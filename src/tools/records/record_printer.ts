@@ -3,6 +3,7 @@ import { AdminError } from '../../admin/admin_error.ts';
 import { partitionName } from '../../admin/partitions.ts';
 import type { FetchedRecords, ReadRange } from '../../admin/records/fetched_records.ts';
 import { growingWriter } from '../../admin/records/record_bytes.ts';
+import { writeError } from '../common/file_errors.ts';
 import { afterGrace } from './grace.ts';
 import type { WriteRecord } from './record_formats.ts';
 import type { OutputStream } from './streams.ts';
@@ -130,9 +131,7 @@ export class RecordPrinter {
   }
 }
 
-function cannotWrite({ message }: Error): AdminError {
-  return new AdminError('invalid', `cannot write to standard output: ${message}`);
-}
+const cannotWrite = (error: Error): AdminError => writeError('standard output', error);
 
 /** What a pipe holds on Linux. */
 const CHUNK_BYTES = 64 * 1024;
