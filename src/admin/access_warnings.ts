@@ -88,7 +88,7 @@ export function quotaWarnings({ user, clientId }: QuotaEntity): string[] {
 function realmWarnings(name: string): string[] {
   if (!/^[^=@]+@[A-Z][A-Z\d._-]*$/.test(name)) return [];
   return [
-    `"${name}" matches no Kerberos user, whose name never has a realm behind @; by default, it ends before / or @`,
+    `"${name}" matches no Kerberos user, because a user's name never has a realm; by default, it is the part before / or @`,
   ];
 }
 

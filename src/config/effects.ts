@@ -286,7 +286,8 @@ export const EFFECTS: Readonly<Partial<Record<(typeof KAFKA_KEYS)[number][0], st
   'ssl.keystore.password': 'Password of the key store.',
   'ssl.keystore.type': 'JKS, PKCS12 or PEM. The content of the file decides how it is read.',
   'ssl.principal.mapping.rules': "Rules that turn the subject of a client's certificate into a user name.",
-  'ssl.trustmanager.algorithm': "Any but Java's own, such as PKIX and SunX509, stops the start of a node with TLS.",
+  'ssl.trustmanager.algorithm':
+    "Java's own algorithms, such as PKIX and SunX509, are accepted. Any other stops the start of a node with TLS.",
   'ssl.truststore.certificates': 'The trusted certificates in PEM, instead of a file.',
   'ssl.truststore.location':
     'File with the trusted certificates. It is read again when it changes. Unset: the authorities that Node trusts.',

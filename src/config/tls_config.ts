@@ -179,7 +179,7 @@ function listOf(text: string | null): string[] {
 }
 
 const KAFKA_ENGINE = 'org.apache.kafka.common.security.ssl.DefaultSslEngineFactory';
-/** These go by the trust store alone. One of a security provider (KIP-492) can refuse further peers. */
+/** Java's own trust managers go by the trust store alone. A custom one (KIP-492) may refuse peers that Millrace would admit. */
 const JAVA_TRUST_MANAGER = /^(?:Sun|Ibm)?(?:PKIX|X\.?509)$/i;
 const CLIENT_AUTH = ['required', 'requested', 'none'] as const;
 const STORE_TYPES = ['JKS', 'PKCS12', 'PEM'] as const;

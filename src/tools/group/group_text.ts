@@ -12,7 +12,7 @@ import { durationText } from '../../base/figures.ts';
 import { details, listing, type Column } from '../common/listing.ts';
 
 export const NO_GROUPS = 'No groups that you may describe. "millrace consume TOPIC --group NAME" starts one.';
-export const NO_OFFSETS = 'No offsets are committed, and no partitions are assigned.';
+export const NO_OFFSETS = 'No offsets are committed, and no partitions are assigned, in topics that you may describe.';
 
 export const LAG_COLUMNS: readonly Column<Pick<PartitionLag, 'lagRecords' | 'lagSeconds'>>[] = [
   ['lag', ({ lagRecords }) => lagRecords, 'right'],
