@@ -1,4 +1,8 @@
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { closeSync, mkdtempDisposableSync, openSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { createOAuth } from '../../src/platform/oauth/oauth.ts';
 import { OAuthFailure, type OAuth } from '../../src/port/oauth.ts';
@@ -44,4 +48,22 @@ test('a document loses its byte order mark', async () => {
   const request = { url: issuer.url, tls: null, timeoutMs: 60_000 };
   const fetched = await new Promise((resolve) => createOAuth().fetch(request, resolve));
   assert.deepEqual(fetched, { status: 200, text: '{"keys":[]}' });
+});
+
+test('a file that hangs fails in time, and is not opened again meanwhile', { timeout: 5000 }, async (t) => {
+  const directory = mkdtempDisposableSync(join(tmpdir(), 'millrace-oauth-'));
+  const path = join(directory.path, 'token');
+  const hasPipe = spawnSync('mkfifo', [path]).status === 0;
+  // A read of the pipe waits for as long as this end is open.
+  const writer = hasPipe ? openSync(path, 'r+') : null;
+  t.after(() => {
+    directory.remove();
+    if (writer !== null) closeSync(writer);
+  });
+  if (!hasPipe) return t.skip('needs mkfifo');
+  const oauth = createOAuth();
+  for (const timeoutMs of [100, 60_000]) {
+    const outcome = await new Promise((resolve) => oauth.fetch({ url: `file:${path}`, tls: null, timeoutMs }, resolve));
+    assert.deepEqual(outcome, new OAuthFailure('it took longer than 100 ms'));
+  }
 });

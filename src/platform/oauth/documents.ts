@@ -17,18 +17,52 @@ export function checkDocument(request: DocumentRequest): void {
   else if (request.tls !== null) contextOf(request.tls);
 }
 
+/** The outcomes of the reads that the system has not ended yet, by their paths. */
+export type FileReads = Map<string, Promise<string>>;
+
 /** Reads a file, or makes one request on a connection of its own. */
-export async function fetchDocument(request: DocumentRequest, closed: AbortSignal): Promise<FetchedDocument> {
+export async function fetchDocument(
+  request: DocumentRequest,
+  closed: AbortSignal,
+  reads: FileReads,
+): Promise<FetchedDocument> {
   const timeout = AbortSignal.timeout(Math.min(request.timeoutMs, 0x7fff_ffff));
   const signal = AbortSignal.any([closed, timeout]);
+  const explained = (error: unknown): unknown =>
+    timeout.aborted ? new Error(`it took longer than ${request.timeoutMs} ms`) : error;
   try {
     const path = pathOf(request.url);
-    if (path !== null) return { status: 200, text: await textOf(createReadStream(path, { signal })) };
+    if (path !== null)
+      return { status: 200, text: await (reads.get(path) ?? beginRead(path, signal, reads, explained)) };
     const response = await send(request, signal);
     return { status: response.statusCode ?? 0, text: await textOf(response) };
   } catch (error) {
-    throw timeout.aborted ? new Error(`it took longer than ${request.timeoutMs} ms`) : error;
+    throw explained(error);
   }
+}
+
+/**
+ * Reads a file, and shares the outcome until the system has ended the read. No signal ends a read on a mount that hangs,
+ * and each further one would block another thread of libuv's pool, which the disks need too.
+ */
+function beginRead(
+  path: string,
+  signal: AbortSignal,
+  reads: FileReads,
+  explained: (error: unknown) => unknown,
+): Promise<string> {
+  signal.throwIfAborted();
+  const { promise, resolve, reject } = Promise.withResolvers<string>();
+  const reading = textOf(createReadStream(path));
+  const giveUp = (): void => reject(explained(signal.reason));
+  const forget = (): void => {
+    signal.removeEventListener('abort', giveUp);
+    reads.delete(path);
+  };
+  signal.addEventListener('abort', giveUp);
+  reads.set(path, promise);
+  void reading.finally(forget).then(resolve, reject);
+  return promise;
 }
 
 /** Returns one line. The error of a host with several addresses has only a code. */

@@ -10,12 +10,13 @@ import {
 } from '../../port/oauth.ts';
 import { lateCrypto } from '../late_modules.ts';
 import { withLines } from '../tls/pem.ts';
-import { checkDocument, fetchDocument, reasonOf } from './documents.ts';
+import { checkDocument, fetchDocument, reasonOf, type FileReads } from './documents.ts';
 
 /** Signs and verifies with the package `jose`, which is loaded on first use. It computes in libuv's thread pool. */
 export function createOAuth(): OAuth {
   // Each fetch has its own signal. On Node 24.0, a shared one would grow with each call of `AbortSignal.any`.
   const fetches = new Set<AbortController>();
+  const reads: FileReads = new Map();
   let isClosed = false;
   const cleanups: (() => void)[] = [];
   return {
@@ -24,7 +25,7 @@ export function createOAuth(): OAuth {
       const controller = new AbortController();
       fetches.add(controller);
       if (isClosed) controller.abort();
-      const fetched = fetchDocument(request, controller.signal).finally(() => fetches.delete(controller));
+      const fetched = fetchDocument(request, controller.signal, reads).finally(() => fetches.delete(controller));
       settle(fetched, failureOf, done);
     },
     readKeys,
