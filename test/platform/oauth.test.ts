@@ -67,3 +67,11 @@ test('a file that hangs fails in time, and is not opened again meanwhile', { tim
     assert.deepEqual(outcome, new OAuthFailure('it took longer than 100 ms'));
   }
 });
+
+test('a request for keys accepts their own media type, as Kubernetes demands', async () => {
+  await using issuer = await Issuer.start();
+  issuer.respond = (response) => response.end(response.req.headers.accept);
+  const request = { url: issuer.url, tls: null, timeoutMs: 60_000 };
+  const fetched = await new Promise((resolve) => createOAuth().fetch(request, resolve));
+  assert.deepEqual(fetched, { status: 200, text: 'application/json, application/jwk-set+json' });
+});

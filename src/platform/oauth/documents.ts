@@ -79,7 +79,8 @@ async function send(
   const socket = await open(url, tls, signal);
   const headers = {
     host: url.host,
-    accept: 'application/json',
+    // Kubernetes serves its keys only with their own media type (RFC 7517, 8.5).
+    accept: form === undefined ? 'application/json, application/jwk-set+json' : 'application/json',
     'user-agent': 'millrace',
     'cache-control': 'no-cache',
     ...(form === undefined ? {} : { 'content-type': 'application/x-www-form-urlencoded' }),
