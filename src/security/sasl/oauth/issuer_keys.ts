@@ -23,6 +23,8 @@ export class IssuerKeys {
   #confirmedMs = -Infinity;
   #confirmedWallMs = -Infinity;
   #failures = 0;
+  /** Why the last fetch has failed, or null. The log has only the first reason of an outage, so refusals tell this one. */
+  #whyUnfetched: string | null = null;
   /** Who waits for the fetch that is under way. Null if none is. */
   #waiting: (() => void)[] | null = null;
   #waitingCharacters = 0;
@@ -56,7 +58,8 @@ export class IssuerKeys {
   #verifyNow(token: string, done: (fault: string | null, mayNeedKeys: boolean) => void): void {
     const keys = this.#keys;
     if (keys === null || this.#ageMs >= this.#config.ageMsMax || this.#hasMissedRefresh) {
-      done('this node has no current keys of the issuer', true);
+      const cause = this.#whyUnfetched === null ? '' : `: ${this.#whyUnfetched}`;
+      done(`this node has no current keys of the issuer${cause}`, true);
       return;
     }
     keys.verify(token, (verdict) => {
@@ -100,6 +103,7 @@ export class IssuerKeys {
     const { clock } = this.#ports;
     const { endpoint, ageMsMax, refreshMs, backoff } = this.#config;
     const url = shownUrl(endpoint.url);
+    this.#whyUnfetched = keys instanceof OAuthFailure ? keys.why : null;
     if (!(keys instanceof OAuthFailure)) {
       if (this.#failures > 0) this.#log.info('The keys of the OAuth issuer can be fetched again.', { url });
       this.#keys = keys;

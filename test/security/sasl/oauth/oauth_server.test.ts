@@ -204,7 +204,7 @@ test('while the issuer is away its keys serve until their maximum age, and again
     assert.equal(await outcome(begin, token), 'User:alice');
   }
   await thread.pass((24 - outages.length) * HOUR_MS);
-  assert.match(await outcome(begin, token), /no current keys/);
+  assert.match(await outcome(begin, token), /no current keys.*larger than 1 MiB/);
   issuer.respond = null;
   await thread.pass(10_000);
   assert.equal(await outcome(begin, token), 'User:alice');
