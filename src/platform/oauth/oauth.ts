@@ -86,6 +86,8 @@ async function sign(header: JsonObject, claims: JsonObject, { pem, passphrase }:
 
 /** Restores the line breaks, and the lines BEGIN and END, of a key in PKCS #8. Apache Kafka needs neither. */
 function restoredPem(text: string, isEncrypted: boolean): string {
+  const block = /^\s*-----BEGIN ((?:ENCRYPTED )?PRIVATE KEY)-----([^-]*)-----END /.exec(text);
+  if (block !== null) return withLines(block[1]!, block[2]!);
   if (/-----BEGIN [A-Z0-9 ]+-----\s*\n/.test(text)) return text;
   return withLines(isEncrypted ? 'ENCRYPTED PRIVATE KEY' : 'PRIVATE KEY', text.replace(/-----[A-Z ]+-----/g, ''));
 }

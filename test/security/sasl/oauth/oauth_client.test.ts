@@ -149,7 +149,12 @@ test('the key for assertions may lack its line breaks, or its first and last lin
   await using issuer = await Issuer.start();
   for (const encryption of [null, { cipher: 'aes-128-cbc', passphrase: 'phrase' }]) {
     const pem = new SigningKey('own').privateKey.export({ format: 'pem', type: 'pkcs8', ...encryption }).toString();
-    for (const text of [pem.replaceAll('\n', ''), pem.replace(/^-.*/gm, '')]) {
+    for (const text of [
+      pem.replaceAll('\n', ''),
+      pem.replaceAll('\n', '\n\n'),
+      pem.replace('\n-', '-'),
+      pem.replace(/^-.*/gm, ''),
+    ]) {
       const login = await logins(issuer, {
         ...issuer.clientConfigs('node'),
         'sasl.oauthbearer.assertion.algorithm': 'ES256',
