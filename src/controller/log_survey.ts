@@ -70,7 +70,10 @@ export class LogSurvey {
   /** Sends the questions that `logOf` has noted. */
   send(nowMs: number): void {
     for (const respondent of this.#respondents.values()) {
-      if (!respondent.isBusy && respondent.questions.length > 0) this.#sendNext(respondent, nowMs, false);
+      if (respondent.isBusy) continue;
+      if (respondent.questions.length > 0) this.#sendNext(respondent, nowMs, false);
+      // No election waits for this broker, so the next one gives it the whole time.
+      else respondent.unansweredSinceMs = Infinity;
     }
   }
 

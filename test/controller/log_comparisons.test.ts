@@ -734,3 +734,15 @@ test('a broker gets one request for thousands of partitions', () => {
   logs.answer();
   deepEqual([unanswered(), logs.requests, rounds], [0, [5000, 5000, 2000], 1]);
 });
+
+test('a question that a broker has missed does not count against it in a later election', () => {
+  const survey = new LogSurvey(
+    (_broker, _request, answered) => answered('failed'),
+    () => {},
+  );
+  const asked = { topicId: TOPIC, partition: 0, leaderEpoch: 1, answers: new Map() };
+  survey.logOf(asked, broker(1), 0);
+  survey.send(0);
+  survey.send(1000);
+  equal(survey.logOf({ ...asked, partition: 1 }, broker(1), 60_000), 'asked');
+});
