@@ -86,6 +86,12 @@ export class PeerConnection implements SocketEvents {
     return Math.min(connectMs, this.#deadlineMs());
   }
 
+  /** Changes with each step of opening a secured connection, and with each request on it. 0 without TLS and SASL. */
+  get securedProgress(): number {
+    const { tls, login } = this.#options.link;
+    return tls === null && login === null ? 0 : this.#nextCorrelationId;
+  }
+
   get channelBinding(): Uint8Array | null {
     return this.#socket?.tls?.channelBinding() ?? null;
   }

@@ -122,6 +122,11 @@ export class Peers {
     return (this.#nodes.get(nodeId)?.connection ?? null) !== null;
   }
 
+  /** Returns `PeerConnection.securedProgress` of the present connection to a node, or 0. */
+  securedProgressOf(nodeId: number): number {
+    return this.#nodes.get(nodeId)?.connection?.securedProgress ?? 0;
+  }
+
   /** Returns the channel binding of the present connection to a node. Null if there is none, or if it has no TLS. */
   channelBindingOf(nodeId: number): Uint8Array | null {
     return this.#nodes.get(nodeId)?.connection?.channelBinding ?? null;

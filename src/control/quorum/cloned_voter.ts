@@ -14,13 +14,13 @@ import { controllerListenerName } from '../own_endpoints.ts';
  * twice and acknowledge for each other.
  */
 export class VoterProcesses {
-  readonly #peers: Pick<Peers, 'setAddress' | 'send' | 'abandon'>;
+  readonly #peers: Pick<Peers, 'setAddress' | 'send' | 'abandon' | 'securedProgressOf'>;
   readonly #clock: Pick<Clock, 'schedule'>;
   readonly #clusterId: string;
   #nextPeer = 0;
 
   constructor(
-    peers: Pick<Peers, 'setAddress' | 'send' | 'abandon'>,
+    peers: Pick<Peers, 'setAddress' | 'send' | 'abandon' | 'securedProgressOf'>,
     clock: Pick<Clock, 'schedule'>,
     clusterId: string,
   ) {
@@ -31,13 +31,13 @@ export class VoterProcesses {
 
   /**
    * Asks which process is node `nodeId` at an address. `found` gets the random id of that process, or null if there is
-   * none, if it does not answer within `waitMs`, or if it is Apache Kafka, which does not know the question.
+   * none, if it is silent for `waitMs`, or if it is Apache Kafka, which does not know the question.
    */
   identify(nodeId: number, address: Address, waitMs: number, found: (instanceId: Uuid | null) => void): void {
     const peers = this.#peers;
     const clusterId = this.#clusterId;
     const peer = FIRST_PEER_ID + (this.#nextPeer++ % PEERS);
-    const timer = this.#clock.schedule(waitMs, () => peers.abandon(peer, 'there was no response in time'));
+    const timer = abandonWhenSilent(peers, this.#clock, peer, waitMs);
     peers.setAddress(peer, address);
     peers.send(
       peer,
@@ -51,6 +51,24 @@ export class VoterProcesses {
       },
     );
   }
+}
+
+/** Gives up a question after `waitMs` without progress. TLS and a login take several round trips, which is no silence. */
+export function abandonWhenSilent(
+  peers: Pick<Peers, 'abandon' | 'securedProgressOf'>,
+  clock: Pick<Clock, 'schedule'>,
+  peer: number,
+  waitMs: number,
+): { cancel(): void } {
+  let progress = 0;
+  const check = (): void => {
+    const before = progress;
+    progress = peers.securedProgressOf(peer);
+    if (progress === before) peers.abandon(peer, 'there was no response in time');
+    else timer = clock.schedule(waitMs, check);
+  };
+  let timer = clock.schedule(waitMs, check);
+  return { cancel: () => timer.cancel() };
 }
 
 /** Returns where the other voters expect `self`. Null if it is no voter, or has no address yet. */

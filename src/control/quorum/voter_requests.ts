@@ -15,7 +15,7 @@ import type { RemoveRaftVoterRequest, removeRaftVoterResponse } from '../../prot
 import type { UpdateRaftVoterRequest, updateRaftVoterResponse } from '../../protocol/schema/82_update_raft_voter.ts';
 import type { Encodable } from '../../protocol/schema_language.ts';
 import type { ClusterMetadata } from '../cluster_metadata.ts';
-import { VoterProcesses } from './cloned_voter.ts';
+import { abandonWhenSilent, VoterProcesses } from './cloned_voter.ts';
 
 type Answer<Response> = (response: Response) => void;
 type RejectStranger = (voter: Pick<QuorumVoter, 'id' | 'directoryId'>, at: VoterEndpoint) => VoterRejection | null;
@@ -195,8 +195,7 @@ export class VoterRequests {
     this.#isAsking = true;
     const api = { request: apiVersionsRequest, response: apiVersionsResponse };
     const software = { clientSoftwareName: 'millrace', clientSoftwareVersion: 'unknown' };
-    const tooLate = (): void => this.#peers.abandon(ASKED_NODE, 'there was no response in time');
-    const timer = waitMs < Infinity ? this.#clock.schedule(waitMs, tooLate) : null;
+    const timer = waitMs < Infinity ? abandonWhenSilent(this.#peers, this.#clock, ASKED_NODE, waitMs) : null;
     this.#peers.setAddress(ASKED_NODE, { host, port });
     this.#peers.send(ASKED_NODE, api, software, (outcome) => {
       this.#isAsking = false;

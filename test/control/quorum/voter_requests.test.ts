@@ -32,6 +32,7 @@ class Subject {
   readonly requests: VoterRequests;
   /** What happens after some time, by the number of milliseconds. */
   readonly timers = new Map<number, () => void>();
+  progress = 0;
   #open: ((outcome: object) => void) | null = null;
 
   constructor({
@@ -73,6 +74,7 @@ class Subject {
         const [minVersion, maxVersion] = versions;
         answered({ response: { supportedFeatures: [{ name: 'kraft.version', minVersion, maxVersion }] } });
       },
+      securedProgressOf: () => this.progress,
       abandon: (_id: number, why: string) => this.#open?.({ failure: 'unreachable', why }),
     } as unknown as Peers;
     const clock = {
@@ -244,4 +246,15 @@ test('an update that is not for this leader, or useless, is refused', () => {
     rejections.flatMap(({ changes }) => changes),
     [],
   );
+});
+
+test('a distant voter gets more time while TLS and the login advance', () => {
+  const subject = new Subject({ versions: null });
+  let responses = 0;
+  subject.requests.update({ ...updated2, listeners: [...voterOf(2, 'elsewhere').endpoints] }, () => responses++);
+  subject.progress++;
+  subject.timers.get(500)!();
+  equal(responses, 0);
+  subject.timers.get(500)!();
+  equal(responses, 1);
 });
