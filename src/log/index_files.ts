@@ -197,7 +197,9 @@ export function readIndexEnds(
     const relativeOffset = timeEntryRelativeOffset(time, 0);
     ends.largestTimestamp = timeEntryTimestamp(time, 0);
     ends.offsetOfLargest = baseOffset + relativeOffset;
-    if (relativeOffset < 0 || (relativeOffset === 0 && ends.largestTimestamp === 0)) return null;
+    // Compaction preallocates nothing, so its zeros are a real entry for the timestamp 0.
+    const mayBeUnused = mark === '' && relativeOffset === 0 && ends.largestTimestamp === 0;
+    if (relativeOffset < 0 || mayBeUnused) return null;
   }
   // An empty time index is valid: the records of this segment have no timestamps.
   return ends;

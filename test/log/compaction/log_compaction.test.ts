@@ -517,6 +517,18 @@ test('a batch whose offset has moved behind its segment ends the compaction', ()
   assert.throws(() => compact(machine, log, planAll(machine, log, -1)!), /wrong offset/);
 });
 
+test('records with the timestamp 0 are compacted', () => {
+  const machine = new LogMachine(1);
+  const log = machine.open(config);
+  for (let offset = 0; offset < 9; offset++) {
+    const records = [{ offset, key: offset === 0 ? 'first' : 'other', value: 'v'.repeat(200), timestamp: 0 }];
+    append(machine, log, [encodeModelBatch({ ...plainBatch, baseOffset: offset, lastOffset: offset, records })]);
+  }
+  const before = log.segments[0]!.bytes;
+  compact(machine, log, planAll(machine, log, -1)!);
+  assert.ok(log.segments[0]!.bytes < before);
+});
+
 const GZIP = 1;
 function pathOf(baseOffset: number): string {
   return `${directory}/${String(baseOffset).padStart(20, '0')}.log`;
