@@ -154,7 +154,7 @@ export class ListOffsetsHandler implements ApiHandler {
       if (isEndUnknown && status !== 'failed' && found.offset < 0) return notAvailable();
       into.errorCode = status === 'failed' ? errorOfLookup(found.failure) : ErrorCode.NONE;
       into.offset = found.offset;
-      into.timestamp = found.timestamp;
+      into.timestamp = Math.min(found.timestamp, TIMESTAMP_MAX);
       into.leaderEpoch = found.leaderEpoch;
       done();
     };
@@ -247,3 +247,5 @@ const LEADER_EPOCH_FROM = 4;
 const OFFSET_NOT_AVAILABLE_FROM = 5;
 /** `replicaId` of a consumer. */
 const CONSUMER = -1;
+/** The largest number below 2^63, which would be sent as a negative time. */
+const TIMESTAMP_MAX = 2 ** 63 - 1024;

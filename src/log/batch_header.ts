@@ -13,6 +13,7 @@ import {
   MAX_TIMESTAMP_AT,
   recordCountOf,
   RECORDS_AT,
+  setInt64At,
   sizeOf,
 } from '../protocol/record_batch.ts';
 import { crc32 } from './legacy_crc.ts';
@@ -51,8 +52,7 @@ export function batchIsEmpty(view: DataView, at: number): boolean {
 }
 
 export function writeInt64(view: DataView, at: number, value: number): void {
-  view.setInt32(at, Math.floor(value / 0x1_0000_0000));
-  view.setUint32(at + 4, value >>> 0);
+  setInt64At(view, at, value);
 }
 
 /** Returns the offset of the last record. */

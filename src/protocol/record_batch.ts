@@ -69,14 +69,16 @@ export const CODEC_ZSTD = 4;
 const TWO_32 = 0x1_0000_0000;
 
 /**
- * Reads a 64-bit field as a number. Values beyond ±2^53 are rounded, which still allows comparisons with a bound. All
- * values in batches that a leader accepted are exact.
+ * Reads a 64-bit field as a number. Values beyond ±2^53 are rounded, which still allows comparisons with a bound. In
+ * batches that a leader accepted, offsets are exact, but timestamps need not be.
  */
 export function int64At(view: DataView, at: number): number {
   return view.getInt32(at) * TWO_32 + view.getUint32(at + 4);
 }
 
-function setInt64At(view: DataView, at: number, value: number): void {
+/** The largest timestamps are rounded up to 2^63, which would be stored as the smallest. */
+export function setInt64At(view: DataView, at: number, value: number): void {
+  if (value >= 2 ** 63) return view.setBigInt64(at, 2n ** 63n - 1n);
   view.setInt32(at, Math.floor(value / TWO_32));
   view.setInt32(at + 4, value | 0);
 }

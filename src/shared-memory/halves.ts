@@ -22,7 +22,9 @@ export function loadHalves(words: Int32Array<SharedArrayBuffer>, index: number):
   return joinHalves(Atomics.load(words, index), Atomics.load(words, index + 1));
 }
 
+/** The largest timestamps are rounded up to 2^63. They are stored as 2^63 - 1, which is loaded as the same number. */
 export function storeHalves(words: Int32Array<SharedArrayBuffer>, index: number, value: number): void {
-  Atomics.store(words, index, lowHalf(value));
-  Atomics.store(words, index + 1, highHalf(value));
+  const overflows = value >= 2 ** 63;
+  Atomics.store(words, index, overflows ? -1 : lowHalf(value));
+  Atomics.store(words, index + 1, overflows ? 0x7fff_ffff : highHalf(value));
 }

@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { viewOf } from '../../src/base/bytes.ts';
 import { BatchFinder } from '../../src/log/batch_finder.ts';
 import { listOffsetsTimestamp, TimestampResult } from '../../src/log/read_position.ts';
 import { segmentPath } from '../../src/log/segment_names.ts';
-import { BASE_TIMESTAMP_AT, MAX_TIMESTAMP_AT } from '../../src/protocol/record_batch.ts';
+import { BASE_TIMESTAMP_AT, MAX_TIMESTAMP_AT, patchTimestamp } from '../../src/protocol/record_batch.ts';
 import { IndexTailReader, timeEntriesMax } from '../../src/shared-memory/index_tail.ts';
 import { realCodecs } from '../platform/real_codecs.ts';
+import { kernels } from '../tools/kernels.ts';
 import { inArena, makeBatch, withoutRecords } from './batches.ts';
 import { directory, LogMachine } from './log_machine.ts';
 
@@ -56,6 +58,23 @@ for (const [what, damage] of Object.entries(TIME_INDEX_DAMAGE)) {
     assert.deepEqual(machine.contents(path), whole);
   });
 }
+
+test('the largest possible timestamp hides no record from a search', () => {
+  const { machine, log, append, find } = timedLog();
+  append(5);
+  const batch = batchAt(5);
+  viewOf(batch).setBigInt64(BASE_TIMESTAMP_AT, 2n ** 63n - 1n);
+  patchTimestamp(viewOf(batch), batch, 0, false, 2 ** 63, kernels);
+  const { memory, start, end } = inArena([batch]);
+  log.stage(memory, start, end);
+  assert.equal(machine.commit(log), null);
+  append(6);
+  assert.deepEqual([find(1), find(100)], [1, 5]);
+  assert.equal(log.close(true), null);
+  // The jump in time has rolled the log.
+  const index = viewOf(machine.contents(segmentPath(directory, 5, '.timeindex')));
+  assert.equal(index.getBigInt64(index.byteLength - 12), 2n ** 63n - 1n);
+});
 
 test('the newest record is found while the owner adds an index entry', (t) => {
   const { append, find } = timedLog();
