@@ -2,7 +2,7 @@ import { MIN_INSYNC_KEY } from '../config/replica_defaults.ts';
 import { DESCRIBE_STALLS } from '../protocol/schema/millrace/20009_describe_stalls.ts';
 import { accepted, orFailure } from './admin_error.ts';
 import type { ClusterClient } from './cluster_client.ts';
-import { COORDINATOR_LOGS } from './coordinators.ts';
+import { COORDINATOR_LOGS, SHARE_STATE_LOG } from './coordinators.ts';
 import { partitionsOf, partitionsText } from './partitions.ts';
 import { describeQuorum } from './quorum.ts';
 import type { ConfigChange } from './shapes/configs.ts';
@@ -59,6 +59,5 @@ async function hasCurrentController(cluster: ClusterClient): Promise<boolean> {
   return !silentNodes.includes((await describeQuorum(cluster)).leaderId);
 }
 
-const SHARE_STATE_LOG = '__share_group_state';
 const RETENTION_KEYS = ['retention.ms', 'retention.bytes'];
 const SURVEY_MS = 3000;

@@ -6,6 +6,7 @@ import { accepted, AdminError, orFailure, unlessDenied } from './admin_error.ts'
 import { distinctNodes } from './brokers.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { configList, describeConfigs } from './configs.ts';
+import { protectiveConfigs } from './coordinators.ts';
 import { replicaSizes } from './log_dirs.ts';
 import { addingReplicas, withoutMoves, type AddingReplicas } from './moves/reassignments.ts';
 import { withoutOfflineLeaders } from './newest_leaders.ts';
@@ -86,7 +87,7 @@ export async function createTopic(cluster: ClusterClient, topic: NewTopic): Prom
       numPartitions: partitions,
       replicationFactor,
       assignments: [],
-      configs: configList(configs),
+      configs: configList({ ...protectiveConfigs(name), ...configs }),
     },
   ];
   const response = await cluster.askAny(CREATE_TOPICS, { topics, timeoutMs, validateOnly: dryRun }, timeoutMs);
