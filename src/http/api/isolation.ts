@@ -14,7 +14,7 @@ type Outcome = 'answered' | 'refused' | 'silent';
 
 /**
  * Notices that the cluster goes on without this node. The node still knows deleted users and topics then, and would act for
- * them on all brokers. If the whole quorum is down, nobody has newer metadata, and the API goes on.
+ * them on all brokers. If the whole quorum is down, the API goes on, unless the other brokers refuse to be asked.
  */
 export class Isolation {
   readonly #host: Host;

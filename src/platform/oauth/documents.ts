@@ -32,8 +32,9 @@ export async function fetchDocument(
     timeout.aborted ? new Error(`it took longer than ${request.timeoutMs} ms`) : error;
   try {
     const path = pathOf(request.url);
-    if (path !== null)
+    if (path !== null) {
       return { status: 200, text: await (reads.get(path) ?? beginRead(path, signal, reads, explained)) };
+    }
     const response = await send(request, signal);
     return { status: response.statusCode ?? 0, text: await textOf(response) };
   } catch (error) {
