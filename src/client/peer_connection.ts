@@ -49,6 +49,7 @@ interface SentRequest {
  *
  * Requests are sent as soon as the connection is open, without waiting for earlier responses. If one
  * of them gets no valid response in time, the connection ends, and all its requests fail for the same reason.
+ * With TLS and a login, opening takes up to eight round trips. So a step that succeeds does not count against a timeout.
  *
  * A server can limit the lifetime of a login (KIP-368). The first request near or after its end waits for a new login on
  * the same connection. Requests that were sent before are answered first, so none is lost.
@@ -71,6 +72,9 @@ export class PeerConnection implements SocketEvents {
   /** Monotonic time from which a request needs a new login. */
   #renewalMs = Infinity;
   #openedMs = Infinity;
+  /** When the present step of the opening began, and how much more time waiting requests can get back. */
+  #stepMs = 0;
+  #setupLeftMs = SETUP_MS_MAX;
 
   /** @param connectMs monotonic time before which the connection is not opened */
   constructor(options: PeerConnectionOptions, connectMs: number) {
@@ -84,12 +88,6 @@ export class PeerConnection implements SocketEvents {
   get nextMs(): number {
     const connectMs = this.#phase === 'delayed' ? this.#connectMs : Infinity;
     return Math.min(connectMs, this.#deadlineMs());
-  }
-
-  /** Changes with each step of opening a secured connection, and with each request on it. 0 without TLS and SASL. */
-  get securedProgress(): number {
-    const { tls, login } = this.#options.link;
-    return tls === null && login === null ? 0 : this.#nextCorrelationId;
   }
 
   get channelBinding(): Uint8Array | null {
@@ -139,13 +137,15 @@ export class PeerConnection implements SocketEvents {
 
   handshaking(): void {
     this.#isAccepted = true;
+    this.#endStep();
   }
 
   connected(): void {
     if (this.#phase !== 'connecting') return;
     this.#isAccepted = true;
     this.#phase = 'greeting';
-    for (const pending of this.#waiting) if ('connected' in pending) pending.connected();
+    this.#endStep();
+    for (const pending of this.#waiting) if ('opened' in pending) pending.connected?.();
     this.#write(this.#greeting(), GREETING_VERSIONS[this.#options.role]);
   }
 
@@ -186,7 +186,17 @@ export class PeerConnection implements SocketEvents {
       return this.#giveUp(`the listener has ${theirs}, but this node is set up for ${SECURITY_PROTOCOLS[own]}`);
     }
     this.#phase = 'connecting';
+    this.#stepMs = this.#options.clock.monotonicMs();
     this.#socket = network.connect(host, port, this, link.tls);
+  }
+
+  /** Gives the waiting requests back the time that a step of the opening has taken. */
+  #endStep(): void {
+    const nowMs = this.#options.clock.monotonicMs();
+    const takenMs = Math.min(nowMs - this.#stepMs, this.#setupLeftMs);
+    this.#stepMs = nowMs;
+    this.#setupLeftMs -= takenMs;
+    for (const request of this.#waiting) request.deadlineMs += takenMs;
   }
 
   /** Ends a connection that cannot be secured. */
@@ -344,6 +354,7 @@ export class PeerConnection implements SocketEvents {
       this.#refuse('a response to another request');
     } else {
       this.#sent.shift();
+      if (this.#openedMs === Infinity) this.#endStep();
       if (!sent.request.answer(reader, sent.version)) {
         this.#sent.unshift(sent);
         const why = `the node has sent a malformed response to ${apiName(sent.request.apiKey)}`;
@@ -361,6 +372,8 @@ export class PeerConnection implements SocketEvents {
 
 const CLOSED_AFTER_HANDSHAKE =
   'the other node has closed the connection right after the TLS handshake; if it refuses the certificate of this node, its log says why';
+/** The most that opening a connection adds to a timeout. Apache Kafka's clients allow as much by default. */
+const SETUP_MS_MAX = 10_000;
 /** The rest of a login's lifetime is for requests that are on their way, or wait at the server behind others. */
 const USED_LIFETIME = 0.8;
 /** Jobs repeat a denied request many times a second, and not each attempt shall cost a handshake and a login. */

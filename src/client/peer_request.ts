@@ -79,7 +79,7 @@ export interface PendingRequest {
   readonly minVersion: number | undefined;
   readonly maxVersion?: number | undefined;
   /** Monotonic time. */
-  readonly deadlineMs: number;
+  deadlineMs: number;
   encode(writer: ByteWriter, version: number): void;
   /** Returns false if the response is malformed. Nothing was passed on then. */
   answer(reader: ByteReader, version: number): boolean;
@@ -91,7 +91,7 @@ export interface PendingOpening {
   /** Monotonic time. */
   deadlineMs: number;
   /** The server has accepted the connection. */
-  connected(): void;
+  connected?(): void;
   opened(versions: ServedVersions): void;
   fail(failure: PeerFailure): void;
 }

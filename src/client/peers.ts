@@ -29,7 +29,7 @@ export interface PeersOptions extends ClientPorts {
   readonly role: ClientRole;
   /** Secures the connections to all endpoints that name no link of their own. */
   readonly link: Link;
-  /** A request without a response fails after this time, which includes the time to connect. */
+  /** A request without a response fails after this time. Each step of opening its connection gets as long again. */
   readonly requestTimeoutMs: number;
   /** Time between a failure and the next attempt to connect. Doubles with each failure, up to half a second. */
   readonly retryBackoffMs: number;
@@ -122,14 +122,18 @@ export class Peers {
     return (this.#nodes.get(nodeId)?.connection ?? null) !== null;
   }
 
-  /** Returns `PeerConnection.securedProgress` of the present connection to a node, or 0. */
-  securedProgressOf(nodeId: number): number {
-    return this.#nodes.get(nodeId)?.connection?.securedProgress ?? 0;
-  }
-
   /** Returns the channel binding of the present connection to a node. Null if there is none, or if it has no TLS. */
   channelBindingOf(nodeId: number): Uint8Array | null {
     return this.#nodes.get(nodeId)?.connection?.channelBinding ?? null;
+  }
+
+  /** Gives `otherId` the address and the link of a known node, for a second connection to it. */
+  alias(otherId: number, nodeId: number): void {
+    const { endpoint, link } = this.#nodes.get(nodeId)!;
+    this.#nodes.get(otherId)?.connection?.end({ failure: 'unreachable', why: 'the connection is opened anew' });
+    // Without the back-off of earlier connections.
+    this.#nodes.delete(otherId);
+    this.setAddress(otherId, { ...endpoint, link });
   }
 
   /** Returns what `setAddress` was told last, or null. */
@@ -138,8 +142,8 @@ export class Peers {
   }
 
   /**
-   * Opens the connection to a node without a request, for a caller that must know first what the node serves. The node
-   * gets the whole request timeout to accept the connection, and again to answer. `opened` is called like `answered`.
+   * Opens the connection to a node without a request, for a caller that must know first what the node serves.
+   * `opened` is called like `answered`.
    */
   open(nodeId: number, opened: (outcome: ServedVersions | PeerFailure) => void): void {
     if (this.#isClosed) return;
@@ -147,7 +151,6 @@ export class Peers {
     const nowMs = clock.monotonicMs();
     const opening: PendingOpening = {
       deadlineMs: nowMs + requestTimeoutMs,
-      connected: () => void (opening.deadlineMs = clock.monotonicMs() + requestTimeoutMs),
       opened: (versions) => clock.defer(() => void (this.#isClosed || opened(versions))),
       fail: opened,
     };

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
+import { sendHedged } from '../../src/client/hedged_request.ts';
 import { PLAIN_LINK } from '../../src/client/link.ts';
 import type { PeerFailure, PeerResponse } from '../../src/client/peer_request.ts';
 import { Peers, type PeersOptions } from '../../src/client/peers.ts';
@@ -29,18 +30,18 @@ class Scene {
   readonly machine: SimHost;
   readonly peers: Peers;
   readonly outcomes = new Map<number, Outcome>();
-  readonly #clock: SimClock;
+  readonly clock: SimClock;
 
   constructor(seed: number, network: Partial<NetworkOptions> = {}, options: Partial<PeersOptions> = {}) {
     this.world = new World(seed);
     this.internet = new Internet(this.world, network);
     this.machine = this.internet.host('machine');
     const thread = new SimThread(this.world, 'control');
-    this.#clock = new SimClock(thread, new WallTime(this.world), 5000);
+    this.clock = new SimClock(thread, new WallTime(this.world), 5000);
     this.peers = new Peers({
       link: PLAIN_LINK,
       network: new SimNetwork(this.internet.host('here'), thread),
-      clock: this.#clock,
+      clock: this.clock,
       kernels: simKernels,
       clientId: 'node-1',
       role: 'node',
@@ -92,9 +93,9 @@ class Scene {
   }
 
   #tick(): void {
-    const nowMs = this.#clock.monotonicMs();
+    const nowMs = this.clock.monotonicMs();
     if (this.peers.nextMs <= nowMs) this.peers.tick(nowMs);
-    this.#clock.schedule(5, () => this.#tick());
+    this.clock.schedule(5, () => this.#tick());
   }
 }
 
@@ -380,4 +381,47 @@ test('whatever happens to a node, each request ends once, and a response belongs
     assert.deepEqual(scene.world.violations, []);
   }
   assert.deepEqual([...ends].toSorted(), ['answered', 'refused', 'timed-out', 'unreachable']);
+});
+
+test('each step of opening a connection gets the whole timeout, within a limit', () => {
+  const outcomeAt = (roundTripMs: number, requestTimeoutMs: number) => {
+    const scene = new Scene(
+      1,
+      { delayMs: [roundTripMs / 2, roundTripMs / 2], segmentation: 'whole' },
+      { requestTimeoutMs },
+    );
+    scene.node();
+    scene.send(1);
+    scene.world.runUntil(() => scene.outcomes.has(1), 60_000);
+    return scene.outcome(1);
+  };
+  assert.deepEqual(
+    [outcomeAt(1800, 2000), outcomeAt(2200, 2000), outcomeAt(9000, 10_000)],
+    [1, 'timed-out', 'timed-out'],
+  );
+});
+
+test('a hedged request takes the first response of its old connection and a new one', () => {
+  /** The node responds after these times, on the old and the new connection. Null closes the connection. */
+  const run = (...delaysMs: (number | null)[]) => {
+    const scene = new Scene(1);
+    const node = scene.node();
+    scene.ask(1);
+    node.behaviour.fetched = ({ answer }) => {
+      const delayMs = delaysMs.shift() ?? null;
+      if (delayMs === null) node.sockets.at(-1)!.destroy();
+      else scene.clock.schedule(delayMs, () => answer({ throttleTimeMs: delayMs, responses: [] }));
+    };
+    const outcomes: unknown[] = [];
+    sendHedged(scene, NODE, fetchApi, { maxWaitMs: 0, minBytes: 0, topics: [] }, (outcome) =>
+      outcomes.push('failure' in outcome ? outcome.failure : outcome.response.throttleTimeMs),
+    );
+    scene.world.runFor(2 * TIMEOUT_MS);
+    return { outcomes, opened: node.sockets.length, isKept: scene.peers.hasConnection(NODE) };
+  };
+  const never = 60_000;
+  assert.deepEqual(run(10), { outcomes: [10], opened: 1, isKept: true });
+  assert.deepEqual(run(never, 10), { outcomes: [10], opened: 2, isKept: false });
+  assert.deepEqual(run(900, null), { outcomes: [900], opened: 2, isKept: true });
+  assert.deepEqual(run(never, never), { outcomes: ['timed-out'], opened: 2, isKept: false });
 });

@@ -23,6 +23,7 @@ export class QuorumClient {
   /** Why the last request to a node was of no use. Nodes that answer are not in it. */
   readonly #problems = new Map<number, string>();
   readonly #refusing = new Set<number>();
+  readonly #epochs = new Map<number, number>();
 
   /**
    * @param clusterId null if this node does not know its cluster yet. Other nodes check only an id that they get.
@@ -44,11 +45,17 @@ export class QuorumClient {
     return this.#refusing.has(nodeId);
   }
 
+  /** Returns the epoch in the node's last response: -1 if that request has failed, and null while none has ended. */
+  epochOf(nodeId: number): number | null {
+    return this.#epochs.get(nodeId) ?? null;
+  }
+
   /** `answered` is called once, in a later event. */
   send(to: number, group: QuorumGroup, request: QuorumRequest, answered: (response: QuorumOutcome) => void): void {
     this.#send(to, group, request, (response) => {
       if (response.response === null) this.#problems.set(to, response.why);
       else this.#problems.delete(to);
+      this.#epochs.set(to, response.response?.epoch ?? -1);
       answered(response);
     });
   }

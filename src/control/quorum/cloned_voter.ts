@@ -3,6 +3,7 @@ import { addressText, type Address } from '../../config/address.ts';
 import type { NodeConfig } from '../../config/node_config.ts';
 import { isSameReplica, type ReplicaKey } from '../../consensus/replica_key.ts';
 import type { QuorumFacts } from '../../consensus/voter.ts';
+import { PeerTimer } from '../../client/peer_timer.ts';
 import type { Peers } from '../../client/peers.ts';
 import type { Clock } from '../../port/clock.ts';
 import { PROBE } from '../../protocol/schema/millrace/20000_probe.ts';
@@ -14,16 +15,12 @@ import { controllerListenerName } from '../own_endpoints.ts';
  * twice and acknowledge for each other.
  */
 export class VoterProcesses {
-  readonly #peers: Pick<Peers, 'setAddress' | 'send' | 'abandon' | 'securedProgressOf'>;
-  readonly #clock: Pick<Clock, 'schedule'>;
+  readonly #peers: Peers;
+  readonly #clock: Pick<Clock, 'monotonicMs' | 'schedule'>;
   readonly #clusterId: string;
   #nextPeer = 0;
 
-  constructor(
-    peers: Pick<Peers, 'setAddress' | 'send' | 'abandon' | 'securedProgressOf'>,
-    clock: Pick<Clock, 'schedule'>,
-    clusterId: string,
-  ) {
+  constructor(peers: Peers, clock: Pick<Clock, 'monotonicMs' | 'schedule'>, clusterId: string) {
     this.#peers = peers;
     this.#clock = clock;
     this.#clusterId = clusterId;
@@ -37,7 +34,7 @@ export class VoterProcesses {
     const peers = this.#peers;
     const clusterId = this.#clusterId;
     const peer = FIRST_PEER_ID + (this.#nextPeer++ % PEERS);
-    const timer = abandonWhenSilent(peers, this.#clock, peer, waitMs);
+    const timer = new PeerTimer(peers, this.#clock);
     peers.setAddress(peer, address);
     peers.send(
       peer,
@@ -49,26 +46,10 @@ export class VoterProcesses {
         const response = 'response' in outcome ? outcome.response : null;
         found(response?.nodeId === nodeId && response.clusterId === clusterId ? response.instanceId : null);
       },
+      waitMs,
     );
+    timer.plan();
   }
-}
-
-/** Gives up a question after `waitMs` without progress. TLS and a login take several round trips, which is no silence. */
-export function abandonWhenSilent(
-  peers: Pick<Peers, 'abandon' | 'securedProgressOf'>,
-  clock: Pick<Clock, 'schedule'>,
-  peer: number,
-  waitMs: number,
-): { cancel(): void } {
-  let progress = 0;
-  const check = (): void => {
-    const before = progress;
-    progress = peers.securedProgressOf(peer);
-    if (progress === before) peers.abandon(peer, 'there was no response in time');
-    else timer = clock.schedule(waitMs, check);
-  };
-  let timer = clock.schedule(waitMs, check);
-  return { cancel: () => timer.cancel() };
 }
 
 /** Returns where the other voters expect `self`. Null if it is no voter, or has no address yet. */

@@ -240,7 +240,10 @@ export class QuorumMember implements QuorumRequests {
   /** Lets the first voter of a new cluster lead when nobody that it can ask knows of an older one. */
   #found(): void {
     const hasNoHistory = this.leadership.epoch === 0 || this.#hasCrashedInFirstElection;
-    const isNew = hasNoHistory && this.#bootstrapNodes.every((id) => this.consensus.hasAskedInVain(id));
+    // Consensus gives up on a distant node while the connection is still being opened, and ignores its late response.
+    const knowsNothing = (id: number): boolean =>
+      this.consensus.hasAskedInVain(id) && (this.#client.epochOf(id) ?? Infinity) <= this.leadership.epoch;
+    const isNew = hasNoHistory && this.#bootstrapNodes.every(knowsNothing);
     // The log that this node has fetched names the voters of the cluster.
     const hasJoined = this.files.endOffset > 0;
     if (!isNew && !hasJoined) return;

@@ -6,6 +6,7 @@ import { isSameDescription, type QuorumVoter, type VoterEndpoint } from '../../c
 import { NOT_LEADER } from '../../consensus/voter_changes.ts';
 import type { QuorumIdentity } from '../../consensus/wire/received_request.ts';
 import { KRAFT_VERSION, METADATA_VERSION_OF } from '../../metadata/features.ts';
+import { PeerTimer } from '../../client/peer_timer.ts';
 import type { Peers } from '../../client/peers.ts';
 import type { Clock } from '../../port/clock.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
@@ -15,7 +16,7 @@ import type { RemoveRaftVoterRequest, removeRaftVoterResponse } from '../../prot
 import type { UpdateRaftVoterRequest, updateRaftVoterResponse } from '../../protocol/schema/82_update_raft_voter.ts';
 import type { Encodable } from '../../protocol/schema_language.ts';
 import type { ClusterMetadata } from '../cluster_metadata.ts';
-import { abandonWhenSilent, VoterProcesses } from './cloned_voter.ts';
+import { VoterProcesses } from './cloned_voter.ts';
 
 type Answer<Response> = (response: Response) => void;
 type RejectStranger = (voter: Pick<QuorumVoter, 'id' | 'directoryId'>, at: VoterEndpoint) => VoterRejection | null;
@@ -30,9 +31,14 @@ export class VoterRequests {
   readonly #processes: VoterProcesses;
   /** Whether a node is being asked at its new address. */
   #isAsking = false;
-  readonly #clock: Pick<Clock, 'schedule'>;
+  readonly #clock: Pick<Clock, 'monotonicMs' | 'schedule'>;
 
-  constructor(identity: QuorumIdentity, metadata: ClusterMetadata, peers: Peers, clock: Pick<Clock, 'schedule'>) {
+  constructor(
+    identity: QuorumIdentity,
+    metadata: ClusterMetadata,
+    peers: Peers,
+    clock: Pick<Clock, 'monotonicMs' | 'schedule'>,
+  ) {
     this.#identity = identity;
     this.#metadata = metadata;
     this.#peers = peers;
@@ -189,28 +195,35 @@ export class VoterRequests {
     { host, port }: VoterEndpoint,
     refused: (rejection: VoterRejection) => void,
     answered: (versions: QuorumVoter['kraftVersions']) => void,
-    waitMs = Infinity,
+    waitMs?: number,
   ): void {
     if (this.#isAsking) return refused(BUSY);
     this.#isAsking = true;
     const api = { request: apiVersionsRequest, response: apiVersionsResponse };
     const software = { clientSoftwareName: 'millrace', clientSoftwareVersion: 'unknown' };
-    const timer = waitMs < Infinity ? abandonWhenSilent(this.#peers, this.#clock, ASKED_NODE, waitMs) : null;
+    const timer = new PeerTimer(this.#peers, this.#clock);
     this.#peers.setAddress(ASKED_NODE, { host, port });
-    this.#peers.send(ASKED_NODE, api, software, (outcome) => {
-      this.#isAsking = false;
-      timer?.cancel();
-      if ('failure' in outcome) {
-        const errorMessage = `Node ${id} does not answer at ${host}:${port}: ${outcome.why}.`;
-        return refused({ errorCode: ErrorCode.REQUEST_TIMED_OUT, errorMessage });
-      }
-      const found = outcome.response.supportedFeatures.find(({ name }) => name === KRAFT_VERSION);
-      answered(
-        found === undefined
-          ? NO_VERSIONS
-          : { minSupportedVersion: found.minVersion, maxSupportedVersion: found.maxVersion },
-      );
-    });
+    this.#peers.send(
+      ASKED_NODE,
+      api,
+      software,
+      (outcome) => {
+        this.#isAsking = false;
+        timer.cancel();
+        if ('failure' in outcome) {
+          const errorMessage = `Node ${id} does not answer at ${host}:${port}: ${outcome.why}.`;
+          return refused({ errorCode: ErrorCode.REQUEST_TIMED_OUT, errorMessage });
+        }
+        const found = outcome.response.supportedFeatures.find(({ name }) => name === KRAFT_VERSION);
+        answered(
+          found === undefined
+            ? NO_VERSIONS
+            : { minSupportedVersion: found.minVersion, maxSupportedVersion: found.maxVersion },
+        );
+      },
+      waitMs,
+    );
+    timer.plan();
   }
 }
 

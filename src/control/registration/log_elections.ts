@@ -1,6 +1,7 @@
 import { executorOf, type Executor } from '../../calls/executor.ts';
 import { Call } from '../../calls/table.ts';
 import type { ThreadCalls } from '../../calls/thread_calls.ts';
+import { sendHedged } from '../../client/hedged_request.ts';
 import { routeToBroker } from '../../client/node_links.ts';
 import type { NodeConfig } from '../../config/node_config.ts';
 import { LogComparisons } from '../../controller/log_comparisons.ts';
@@ -98,7 +99,7 @@ export class LogElections {
     if (id === config.nodeId) return ports.clock.defer(() => this.#describe(request, answered));
     const route = routeToBroker(this.#options.foundation.links, endpoints);
     if (route !== null) this.#peers.setAddress(id, route, incarnationId);
-    this.#peers.send(id, API, request, (outcome) => {
+    sendHedged({ peers: this.#peers, clock: ports.clock }, id, API, request, (outcome) => {
       if ('failure' in outcome) answered(outcome.failure === 'unsupported' ? 'unsupported' : 'failed');
       else answered(outcome.response);
     });

@@ -85,6 +85,17 @@ test('a new disk that is formatted as that of the first controller makes no seco
   }
 });
 
+test('a formatted founder waits for a distant cluster while its connections are being opened', () => {
+  const controllers = new Controllers(1, 3, 0);
+  for (const node of controllers.nodes.all) node.start();
+  controllers.voters();
+  const lost = controllers.nodes.all.find((node) => !controllers.memberOf(node).leadership.isLeader)!;
+  controllers.nodes.replaceDisk(lost, true);
+  controllers.internet.options = { ...steadyNetwork, delayMs: [500, 500], segmentation: 'whole' };
+  lost.start();
+  controllers.until(() => lost.log.lines.some(({ message }) => /it has joined it instead/.test(message)));
+});
+
 test('the first controller of a new cluster leads, whether the others run or not', () => {
   for (let seed = 1; seed <= 20; seed++) {
     const controllers = new Controllers(seed, 1, 2);

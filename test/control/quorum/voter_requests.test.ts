@@ -32,7 +32,6 @@ class Subject {
   readonly requests: VoterRequests;
   /** What happens after some time, by the number of milliseconds. */
   readonly timers = new Map<number, () => void>();
-  progress = 0;
   #open: ((outcome: object) => void) | null = null;
 
   constructor({
@@ -60,30 +59,36 @@ class Subject {
     } as unknown as ClusterMetadata;
     let probes = 0;
     const peers = {
+      nextMs: Infinity,
+      tick: () => {
+        peers.nextMs = Infinity;
+        this.#open!({ failure: 'timed-out', why: 'silence' });
+      },
       setAddress: (_id: number, { host, port }: { host: string; port: number }) => this.asked.push(`${host}:${port}`),
-      send: (_id: number, api: unknown, _body: unknown, answered: (outcome: object) => void) => {
+      send: (_id: number, api: unknown, _body: unknown, answered: (outcome: object) => void, timeoutMs = Infinity) => {
         if (api === PROBE) {
           const response = processes[probes++];
           return answered(response === undefined ? { failure: 'unreachable', why: 'ECONNREFUSED' } : { response });
         }
         if (versions === null) {
           this.#open = answered;
+          peers.nextMs = timeoutMs;
           return;
         }
         if (typeof versions === 'string') return answered({ failure: 'unreachable', why: versions } as PeerFailure);
         const [minVersion, maxVersion] = versions;
         answered({ response: { supportedFeatures: [{ name: 'kraft.version', minVersion, maxVersion }] } });
       },
-      securedProgressOf: () => this.progress,
-      abandon: (_id: number, why: string) => this.#open?.({ failure: 'unreachable', why }),
-    } as unknown as Peers;
+      abandon: () => {},
+    };
     const clock = {
+      monotonicMs: () => 0,
       schedule: (delayMs: number, callback: () => void) => {
         this.timers.set(delayMs, callback);
         return { cancel: () => void this.timers.delete(delayMs) };
       },
     };
-    this.requests = new VoterRequests(identity, metadata, peers, clock);
+    this.requests = new VoterRequests(identity, metadata, peers as unknown as Peers, clock);
   }
 }
 
@@ -246,15 +251,4 @@ test('an update that is not for this leader, or useless, is refused', () => {
     rejections.flatMap(({ changes }) => changes),
     [],
   );
-});
-
-test('a distant voter gets more time while TLS and the login advance', () => {
-  const subject = new Subject({ versions: null });
-  let responses = 0;
-  subject.requests.update({ ...updated2, listeners: [...voterOf(2, 'elsewhere').endpoints] }, () => responses++);
-  subject.progress++;
-  subject.timers.get(500)!();
-  equal(responses, 0);
-  subject.timers.get(500)!();
-  equal(responses, 1);
 });
