@@ -2,7 +2,7 @@ import type { Disk, File } from '../port/disk.ts';
 import { DiskError } from '../port/disk.ts';
 import type { IndexTailWriter } from '../shared-memory/index_tail.ts';
 import { writeFully } from './atomic_file.ts';
-import { writeInt64 } from './batch_header.ts';
+import { setInt64At } from '../protocol/record_batch.ts';
 import { offsetEntryBytes, timeEntryBytes } from './index_entries.ts';
 import type { SegmentIndexes } from './index_files.ts';
 import { segmentPath } from './segment_names.ts';
@@ -90,7 +90,7 @@ export class ActiveIndex {
     }
     const timeBatch = new DataView(new ArrayBuffer(times * timeEntryBytes));
     for (let index = 0; index < times; index++) {
-      writeInt64(timeBatch, index * timeEntryBytes, tail.timestampAt(index));
+      setInt64At(timeBatch, index * timeEntryBytes, tail.timestampAt(index));
       timeBatch.setInt32(index * timeEntryBytes + 8, tail.timeRelativeOffsetAt(index));
     }
     const error =

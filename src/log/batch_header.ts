@@ -13,7 +13,6 @@ import {
   MAX_TIMESTAMP_AT,
   recordCountOf,
   RECORDS_AT,
-  setInt64At,
   sizeOf,
 } from '../protocol/record_batch.ts';
 import { crc32 } from './legacy_crc.ts';
@@ -49,10 +48,6 @@ export function batchIsLegacy(view: DataView, at: number): boolean {
 /** Returns whether compaction has removed all records of the batch. */
 export function batchIsEmpty(view: DataView, at: number): boolean {
   return !batchIsLegacy(view, at) && recordCountOf(view, at) === 0;
-}
-
-export function writeInt64(view: DataView, at: number, value: number): void {
-  setInt64At(view, at, value);
 }
 
 /** Returns the offset of the last record. */

@@ -2,7 +2,6 @@ import { viewOf } from '../base/bytes.ts';
 import type { Disk } from '../port/disk.ts';
 import { DiskError } from '../port/disk.ts';
 import { overwriteFile, readWholeFile, sizeOfFile } from './atomic_file.ts';
-import { writeInt64 } from './batch_header.ts';
 import {
   offsetEntryBytes,
   offsetEntryPosition,
@@ -14,7 +13,7 @@ import {
   timeEntryTimestamp,
 } from './index_entries.ts';
 import { relativeOffsetLimit, type LogConfig } from './log_config.ts';
-import { RECORDS_AT } from '../protocol/record_batch.ts';
+import { RECORDS_AT, setInt64At } from '../protocol/record_batch.ts';
 import { segmentPath } from './segment_names.ts';
 
 /**
@@ -61,7 +60,7 @@ export class SegmentIndexes {
   addTime(timestamp: number, relativeOffset: number): void {
     if (timestamp <= this.lastTimestamp || relativeOffset <= this.lastTimeRelativeOffset) return;
     this.#times = withSpace(this.#times, (this.timeEntries + 1) * timeEntryBytes);
-    writeInt64(this.#times, this.timeEntries * timeEntryBytes, timestamp);
+    setInt64At(this.#times, this.timeEntries * timeEntryBytes, timestamp);
     this.#times.setInt32(this.timeEntries * timeEntryBytes + 8, relativeOffset);
     this.timeEntries++;
   }

@@ -2,9 +2,8 @@ import { viewOf } from '../base/bytes.ts';
 import type { Disk } from '../port/disk.ts';
 import { DiskError } from '../port/disk.ts';
 import type { Kernels } from '../port/kernels.ts';
-import { int64At, NO_PRODUCER_EPOCH } from '../protocol/record_batch.ts';
+import { int64At, NO_PRODUCER_EPOCH, setInt64At } from '../protocol/record_batch.ts';
 import { overwriteFile, readWholeFile } from './atomic_file.ts';
-import { writeInt64 } from './batch_header.ts';
 import { AppendedBatch, ProducerEntry } from './producer_entry.ts';
 import type { ProducerId } from './producer_id.ts';
 import { producerIdAt } from './producer_id.ts';
@@ -60,13 +59,13 @@ function putEntry(view: DataView, at: number, entry: ProducerEntry, age: number,
   view.setBigInt64(at, BigInt(entry.producerId));
   view.setInt16(at + 8, entry.epoch);
   view.setInt32(at + 10, batch.lastSequence);
-  writeInt64(view, at + 14, batch.lastOffset);
+  setInt64At(view, at + 14, batch.lastOffset);
   view.setInt32(at + 22, batch.lastOffset - batch.baseOffset);
   // No earlier entry may have a later timestamp than the last one. Otherwise the producer could expire with its last
   // entry, but an earlier entry would bring it back.
-  writeInt64(view, at + 26, isLast ? lastTimestampMs : Math.min(batch.timestampMs, lastTimestampMs));
+  setInt64At(view, at + 26, isLast ? lastTimestampMs : Math.min(batch.timestampMs, lastTimestampMs));
   view.setInt32(at + 34, entry.coordinatorEpoch);
-  writeInt64(view, at + 38, isLast ? entry.transactionFirstOffset : -1);
+  setInt64At(view, at + 38, isLast ? entry.transactionFirstOffset : -1);
 }
 
 /** Returns null if the snapshot is torn, damaged, or of an unknown version. */

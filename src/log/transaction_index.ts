@@ -2,9 +2,8 @@ import { viewOf } from '../base/bytes.ts';
 import type { Disk } from '../port/disk.ts';
 import { DiskError } from '../port/disk.ts';
 import type { Kernels } from '../port/kernels.ts';
-import { int64At } from '../protocol/record_batch.ts';
+import { int64At, setInt64At } from '../protocol/record_batch.ts';
 import { readWholeFile, replaceFile, writeFully } from './atomic_file.ts';
-import { writeInt64 } from './batch_header.ts';
 import { LogFailure } from './log_failure.ts';
 import { producerIdAt } from './producer_id.ts';
 import type { ProducerId } from './producer_id.ts';
@@ -64,9 +63,9 @@ export function encodeAbortedTransactions(transactions: readonly AbortedTransact
   for (const { producerId, firstOffset, lastOffset, lastStableOffset } of transactions) {
     view.setInt16(at, VERSION);
     view.setBigInt64(at + 2, BigInt(producerId));
-    writeInt64(view, at + 10, firstOffset);
-    writeInt64(view, at + 18, lastOffset);
-    writeInt64(view, at + 26, lastStableOffset);
+    setInt64At(view, at + 10, firstOffset);
+    setInt64At(view, at + 18, lastOffset);
+    setInt64At(view, at + 26, lastStableOffset);
     at += abortedTransactionBytes;
   }
   return bytes;

@@ -28,9 +28,10 @@ import {
   recordCountOf,
   RECORDS_AT,
   TRANSACTIONAL_BIT,
+  setInt64At,
 } from '../../protocol/record_batch.ts';
 import type { RecordWalker } from '../../protocol/records.ts';
-import { batchIsPastHorizon, batchLeaderEpoch, writeInt64 } from '../batch_header.ts';
+import { batchIsPastHorizon, batchLeaderEpoch } from '../batch_header.ts';
 import { producerIdAt } from '../producer_id.ts';
 import type { ProducerId } from '../producer_id.ts';
 import type { AbortedTransaction } from '../transaction_index.ts';
@@ -165,7 +166,7 @@ export class BatchFilter {
     const output = this.output.clear();
     this.#putHeader(view, at, (attributesOf(view, at) & ~CODEC_MASK) | LOG_APPEND_TIME_BIT);
     this.#putRecords(this.#records.open(bytes, view, at) as RecordWalker, output, this.#largestTimestamp);
-    writeInt64(output.view, BASE_TIMESTAMP_AT, 0);
+    setInt64At(output.view, BASE_TIMESTAMP_AT, 0);
     this.#finish(left);
     return 'changed';
   }
@@ -271,7 +272,7 @@ export class BatchFilter {
       output.bytes.fill(0xff, PRODUCER_ID_AT, RECORD_COUNT_AT);
     }
     // The horizon 0 has passed on every clock.
-    writeInt64(output.view, BASE_TIMESTAMP_AT, keepsHorizon ? 0 : NO_TIMESTAMP);
+    setInt64At(output.view, BASE_TIMESTAMP_AT, keepsHorizon ? 0 : NO_TIMESTAMP);
     this.#finish(0);
     return 'changed';
   }
@@ -309,8 +310,8 @@ export class BatchFilter {
       const level = codec === CODEC_ZSTD ? ZSTD_LEVEL : DEFAULT_LEVEL;
       output.raw(this.#codecs.compress(codec, records.bytes, 0, records.position, level));
     }
-    if (getsHorizon) writeInt64(output.view, BASE_TIMESTAMP_AT, horizon);
-    if (!isAppendTime && this.#areTimestampsExact) writeInt64(output.view, MAX_TIMESTAMP_AT, this.#largestTimestamp);
+    if (getsHorizon) setInt64At(output.view, BASE_TIMESTAMP_AT, horizon);
+    if (!isAppendTime && this.#areTimestampsExact) setInt64At(output.view, MAX_TIMESTAMP_AT, this.#largestTimestamp);
     this.#finish(left);
   }
 

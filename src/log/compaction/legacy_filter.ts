@@ -1,8 +1,8 @@
 import { ByteWriter } from '../../base/bytes.ts';
 import type { Kernels } from '../../port/kernels.ts';
 import { LEGACY_TIMESTAMP_AT } from '../../protocol/legacy_message.ts';
-import { CODEC_MASK, CODEC_NONE, LOG_APPEND_TIME_BIT } from '../../protocol/record_batch.ts';
-import { legacyAttributes, legacyCrcAt, legacyCrcStart, writeInt64 } from '../batch_header.ts';
+import { CODEC_MASK, CODEC_NONE, LOG_APPEND_TIME_BIT, setInt64At } from '../../protocol/record_batch.ts';
+import { legacyAttributes, legacyCrcAt, legacyCrcStart } from '../batch_header.ts';
 import type { Decompressor } from '../decompressor.ts';
 import { crc32 } from '../legacy_crc.ts';
 import { visitLegacyMessages, type LegacyMessage } from '../legacy_messages.ts';
@@ -47,9 +47,9 @@ export class LegacyFilter {
     const { output } = this;
     const at = output.position;
     output.raw(bytes.subarray(start, valueEnd));
-    writeInt64(output.view, at, offset);
+    setInt64At(output.view, at, offset);
     if (!isAppendTime) return;
-    writeInt64(output.view, at + LEGACY_TIMESTAMP_AT, timestamp);
+    setInt64At(output.view, at + LEGACY_TIMESTAMP_AT, timestamp);
     const attributesAt = at + legacyCrcStart + 1;
     output.view.setUint8(attributesAt, output.view.getUint8(attributesAt) | LOG_APPEND_TIME_BIT);
     output.view.setUint32(at + legacyCrcAt, crc32(output.bytes, at + legacyCrcStart, output.position, 0));
