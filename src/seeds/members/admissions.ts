@@ -79,6 +79,8 @@ export type AdmissionEffect =
       readonly number: number;
       readonly to: Address;
       readonly isController: boolean;
+      /** The process that claims the address. */
+      readonly expected: Uuid;
       readonly request: ProbeRequest;
     }
   /** Call `plan` with the committed state, and commit the records that it returns (`MembershipGroup.decide`). */
@@ -303,12 +305,12 @@ export class Admissions {
    * Asks which process listens at the new node's address. A node that joined with a wrong address would be unreachable,
    * or would displace the member that really has this address.
    */
-  #probe({ address: to, isController }: JoinRequest): void {
+  #probe({ address: to, isController, instanceId: expected }: JoinRequest): void {
     const { ports, instanceId, clusterId } = this.#options;
     const challenge = new Uint8Array(CHALLENGE_BYTES);
     ports.entropy.fill(challenge);
     const request: ProbeRequest = { instanceId, clusterId, seeds: [], challenge, proof: new Uint8Array() };
-    this.#effects.push({ kind: 'probe', number: ++this.#lastNumber, to, isController, request });
+    this.#effects.push({ kind: 'probe', number: ++this.#lastNumber, to, isController, expected, request });
   }
 
   #probed(response: ProbeResponse | null, why: string): void {

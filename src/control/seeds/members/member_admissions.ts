@@ -121,13 +121,15 @@ export class MemberAdmissions {
         return answer(effect.response);
       }
       case 'probe': {
-        const { number, to, isController, request } = effect;
-        // Each probe uses a new connection, because an old one could lead to a process that no longer has the address.
-        this.#peers.abandon(ASKED_NODE, 'another node is joining');
-        this.#peers.setAddress(ASKED_NODE, routeTo(links, to, isController));
+        const { number, to, isController, expected, request } = effect;
+        // An old connection could lead to a process that no longer has the address. It is kept only for further
+        // attempts of the same process, because opening it can take longer than a distant node's first attempt.
+        this.#peers.setAddress(ASKED_NODE, routeTo(links, to, isController), expected);
         return this.#peers.send(ASKED_NODE, PROBE, request, (outcome) => {
           const isAnswered = 'response' in outcome;
           const response = isAnswered ? outcome.response : null;
+          const isOther = response !== null && response.instanceId !== expected;
+          if (isOther) this.#peers.abandon(ASKED_NODE, 'another process answers');
           this.#step({ kind: 'probed', number, response, why: isAnswered ? '' : outcome.why });
         });
       }

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { PLAIN_LINK } from '../../../../src/client/link.ts';
 import type { ClusterMetadata } from '../../../../src/control/cluster_metadata.ts';
-import { registeredNodes } from '../../../../src/control/seeds/members/member_admissions.ts';
+import { MemberAdmissions, registeredNodes } from '../../../../src/control/seeds/members/member_admissions.ts';
+import { Admissions } from '../../../../src/seeds/members/admissions.ts';
 import { MemberUpkeep } from '../../../../src/seeds/members/member_upkeep.ts';
 import { MembershipImage } from '../../../../src/seeds/members/membership_image.ts';
 import { MemberState } from '../../../../src/protocol/schema/millrace/20003_topology_update.ts';
@@ -31,4 +33,24 @@ test('a lost controller without a broker is active again when it fetches, or lea
     Array.from(image.nodes.values(), ({ state }) => state),
     [MemberState.ACTIVE, MemberState.ACTIVE, MemberState.LOST, MemberState.LOST],
   );
+});
+
+test('a connection that is still being opened serves the next attempt of the same process, and no other', (t) => {
+  const connect = t.mock.fn(() => ({ destroy() {} }));
+  const step = t.mock.method(Admissions.prototype, 'step');
+  const clock = { monotonicMs: () => 0, wallMs: () => 0, defer() {} };
+  const admissions = new MemberAdmissions({
+    ports: { clock, network: { connect }, entropy: { fill() {} } },
+    config: {},
+    directories: {},
+    links: { toControllers: PLAIN_LINK },
+  } as never);
+  const connectionsAfterProbing = (expected: string): number => {
+    step.mock.mockImplementation(
+      () => [{ kind: 'probe', to: member(1).address, isController: true, expected }] as never,
+    );
+    admissions.tick(0);
+    return connect.mock.callCount();
+  };
+  assert.deepEqual(['first', 'first', 'second'].map(connectionsAfterProbing), [1, 1, 2]);
 });
