@@ -1,5 +1,6 @@
 import { DiskError, type Disk, type File } from '../port/disk.ts';
 import type { Segment } from './segment.ts';
+import { needsFileTime } from './segment_age.ts';
 
 /**
  * The file of a busy log grows in larger steps than its batches, because each step costs the kernel time.
@@ -44,7 +45,7 @@ export function spaceToReserve(end: number, recentBytes: number, segmentBytes: n
 /** Ends the file with the last batch of its segment, and gives back the space behind it. */
 export function trimFile(disk: Disk, file: File, segment: Segment): DiskError | null {
   // Retention needs the time of the last write if the records have no timestamps.
-  const modifiedMs = segment.largestTimestamp < 0 ? disk.modifiedMs(file.path) : null;
+  const modifiedMs = needsFileTime(segment) ? disk.modifiedMs(file.path) : null;
   const error = file.truncate(segment.bytes);
   if (error === null && typeof modifiedMs === 'number') disk.setModifiedMs(file.path, modifiedMs);
   return error;

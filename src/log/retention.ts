@@ -1,4 +1,5 @@
 import type { PublishedSegment } from './log_publication.ts';
+import { newestMs, type FileTime, type SegmentTimes } from './segment_age.ts';
 
 /** How much of a log is kept. A negative value means no limit. */
 export interface RetentionRules {
@@ -20,12 +21,11 @@ export interface ExpiredSegments {
 /** What `findExpired` must know about a log. */
 export interface ExpiringLog {
   /** Oldest first, the active one last. */
-  readonly segments: readonly PublishedSegment[];
+  readonly segments: readonly (PublishedSegment & SegmentTimes)[];
   /** Offset after the last record, written or not. */
   readonly endOffset: number;
   readonly highWatermark: number;
-  /** Returns when the file of a segment was last written, for a segment without timestamps. */
-  readonly modifiedMs: (segment: PublishedSegment) => number;
+  readonly modifiedMs: FileTime;
 }
 
 /**
@@ -48,7 +48,7 @@ export function findExpired(log: ExpiringLog, rules: RetentionRules, nowMs: numb
   }
   const countBySize = count;
   if (rules.retentionMs >= 0) {
-    while (count < most && nowMs - newestMs(log, segments[count]!) > rules.retentionMs) {
+    while (count < most && nowMs - newestMs(segments[count]!, log.modifiedMs) > rules.retentionMs) {
       bytes += segments[count++]!.bytes;
     }
   }
@@ -62,10 +62,6 @@ function countBelowWatermark({ segments, endOffset, highWatermark }: ExpiringLog
   let count = 0;
   while (count < last && segments[count + 1]!.baseOffset <= highWatermark) count++;
   return count === last && segments[last]!.bytes > 0 && endOffset <= highWatermark ? segments.length : count;
-}
-
-function newestMs(log: ExpiringLog, segment: PublishedSegment): number {
-  return segment.largestTimestamp >= 0 ? segment.largestTimestamp : log.modifiedMs(segment);
 }
 
 /**

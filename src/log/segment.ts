@@ -14,6 +14,7 @@ export class Segment implements PublishedSegment {
   offsetOfLargest = -1;
   /** Largest timestamp of the first batch, or -1 if there is none. `segment.ms` counts from it. */
   firstTimestamp = -1;
+  endsWithoutTimestamp = false;
   /** Wall clock time of the creation. `segment.ms` counts from it if batches have no timestamps. */
   createdMs: number;
   bytesSinceIndexEntry = 0;
@@ -36,6 +37,7 @@ export class Segment implements PublishedSegment {
    */
   extend(batchBytes: number, lastOffset: number, maxTimestamp: number, indexIntervalBytes: number): boolean {
     if (this.bytes === 0) this.firstTimestamp = maxTimestamp;
+    this.endsWithoutTimestamp = maxTimestamp < 0;
     if (maxTimestamp > this.largestTimestamp) {
       this.largestTimestamp = maxTimestamp;
       this.offsetOfLargest = lastOffset;

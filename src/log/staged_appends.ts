@@ -139,7 +139,8 @@ export class AppendGroup {
         const maxTimestamp = batchMaxTimestamp(view, at);
         if (batchLastOffset(view, at) - segment.baseOffset > relativeOffsetLimit) isFull = true;
         else if (segmentBytes > 0) {
-          const ageMs = firstTimestamp >= 0 ? maxTimestamp - firstTimestamp : nowMs - segment.createdMs;
+          const hasTimestamps = firstTimestamp >= 0 && maxTimestamp >= 0;
+          const ageMs = hasTimestamps ? maxTimestamp - firstTimestamp : nowMs - segment.createdMs;
           // One fetch of a compacted log can span years. A segment for each of its batches would block the shard for minutes.
           const isOld = ageMs > config.segmentMs - segment.jitterMs && at === starts[range];
           isFull = segmentBytes + batchBytes > config.segmentBytes || isOld || space <= 0;

@@ -74,7 +74,8 @@ test('a segment without timestamps has the age of its file', () => {
     [100, 0],
   ]);
   const segments = log.segments.map((segment) => ({ ...segment, largestTimestamp: -1 }));
-  const modifiedMs = ({ baseOffset }: PublishedSegment): number => (baseOffset === 0 ? NOW - 2000 : NOW - 1000);
+  const modifiedMs = ({ baseOffset }: Pick<PublishedSegment, 'baseOffset'>): number =>
+    baseOffset === 0 ? NOW - 2000 : NOW - 1000;
   assert.equal(expired({ ...log, segments, modifiedMs }, { retentionMs: 1000 }).count, 1);
 });
 

@@ -280,3 +280,27 @@ test('the first check begins after log.initial.task.delay.ms, however short the 
 });
 
 const ignore = (): void => {};
+
+test('records without timestamps do not expire with an older record of their segment', () => {
+  const machine = new Machine({ 'retention.ms': String(HOUR_MS) });
+  machine.produce(1, machine.node.wall.nowMs() - HOUR_MS);
+  machine.produce(2, -1);
+  // The simulated disk has a clock of its own.
+  for (const { file } of machine.node.disk.tree.files()) file.modifiedMs = machine.node.wall.nowMs();
+  for (const isClean of [true, false]) {
+    machine.world.runFor(CHECKED_MS);
+    machine.restart(isClean);
+  }
+  machine.world.runFor(CHECKED_MS);
+  assert.deepEqual(machine.range(), [0, 3]);
+  machine.world.runFor(HOUR_MS / 2 + CHECKED_MS);
+  assert.deepEqual(machine.range(), [3, 3]);
+});
+
+test('a record without a timestamp closes an old segment whose records have timestamps', () => {
+  const machine = new Machine({ 'segment.ms': '1000' });
+  machine.produce(1);
+  machine.world.runFor(2000);
+  machine.produce(1, -1);
+  assert.equal(machine.segments().length, 2);
+});
