@@ -437,16 +437,19 @@ export class PartitionLog {
     this.#state.start.dropOldestSegment(done);
   }
 
+  /** Returns when the file of a segment was last written. After an error that is Infinity, so its records stay. */
+  readonly modifiedMs = ({ baseOffset }: { readonly baseOffset: number }): number => {
+    const time = this.#state.options.disk.modifiedMs(segmentPath(this.directory, baseOffset, '.log'));
+    return time instanceof DiskError ? Infinity : time;
+  };
+
   /**
    * Returns which segments have expired. Those with records at or above `highWatermark` have not, and neither has the
    * active one while something is written to it.
    */
   findExpired(rules: RetentionRules, highWatermark: number): ExpiredSegments {
     const { segments, options } = this.#state;
-    const modifiedMs = ({ baseOffset }: { readonly baseOffset: number }): number => {
-      const time = options.disk.modifiedMs(segmentPath(this.directory, baseOffset, '.log'));
-      return time instanceof DiskError ? Infinity : time;
-    };
+    const { modifiedMs } = this;
     const nowMs = options.clock.wallMs();
     return findExpired(
       { segments: segments.all, endOffset: this.stagedEndOffset, highWatermark, modifiedMs },

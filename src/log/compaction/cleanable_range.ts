@@ -1,11 +1,11 @@
+import { newestMs, type FileTime, type SegmentTimes } from '../segment_age.ts';
+
 /** What the choice of segments must know about one of them. */
-interface SegmentFacts {
-  readonly baseOffset: number;
+interface SegmentFacts extends SegmentTimes {
   /** Offset after the last batch. */
   readonly nextOffset: number;
   readonly bytes: number;
-  /** Largest timestamp of the segment and of its first batch, or -1 without one. */
-  readonly largestTimestamp: number;
+  /** Largest timestamp of the first batch, or -1 without one. */
   readonly firstTimestamp: number;
 }
 
@@ -18,6 +18,7 @@ export interface CompactedLog {
   readonly stableEndOffset: number;
   /** The partition's offset in `cleaner-offset-checkpoint`, or -1 without one. */
   readonly cleanedTo: number;
+  readonly modifiedMs: FileTime;
 }
 
 export interface CompactionRules {
@@ -56,13 +57,14 @@ export function findCleanable(log: CompactedLog, rules: CompactionRules, nowMs: 
   let dirtyCount = 0;
   let end = Infinity;
   for (; count + 1 < segments.length; count++) {
-    const { baseOffset, nextOffset, bytes, largestTimestamp, firstTimestamp } = segments[count]!;
+    const segment = segments[count]!;
+    const { baseOffset, nextOffset, bytes, firstTimestamp } = segment;
     if (nextOffset > stableEndOffset) break;
     if (nextOffset <= firstDirtyOffset) {
       cleanBytes += bytes;
       continue;
     }
-    if (rules.minCompactionLagMs > 0 && largestTimestamp > nowMs - rules.minCompactionLagMs) break;
+    if (rules.minCompactionLagMs > 0 && newestMs(segment, log.modifiedMs) > nowMs - rules.minCompactionLagMs) break;
     // A run compares at most 2^32 offsets, so it must not spend them on a gap.
     if (dirtyBytes === 0) firstDirtyOffset = Math.max(firstDirtyOffset, baseOffset);
     dirtyBytes += bytes;

@@ -177,10 +177,14 @@ export class LogCompactions {
   }
 
   #rangeOf({ row, identity, topicConfig }: Replica, log: PartitionLog, undecidedFrom = Infinity): CleanableRange {
-    const { segments, logStartOffset } = log;
+    const { segments, logStartOffset, modifiedMs } = log;
     const stableEndOffset = Math.min(log.producers.settledEnd(row.highWatermark), undecidedFrom);
     const cleanedTo = this.#recoveryPoints.cleanedOffset(identity.slot);
-    return findCleanable({ segments, logStartOffset, stableEndOffset, cleanedTo }, topicConfig, this.#clock.wallMs());
+    return findCleanable(
+      { segments, logStartOffset, stableEndOffset, cleanedTo, modifiedMs },
+      topicConfig,
+      this.#clock.wallMs(),
+    );
   }
 
   /**

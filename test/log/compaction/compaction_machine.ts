@@ -169,9 +169,9 @@ export function planAll(
   overrides: Partial<LogCompaction> = {},
 ): LogCompaction | null {
   const stableEndOffset = Math.min(log.logEndOffset, log.producers.firstUnstableOffset);
-  const { segments, logStartOffset } = log;
+  const { segments, logStartOffset, modifiedMs } = log;
   const range = findCleanable(
-    { segments, logStartOffset, stableEndOffset, cleanedTo },
+    { segments, logStartOffset, stableEndOffset, cleanedTo, modifiedMs },
     { minCompactionLagMs: 0, maxCompactionLagMs: Infinity, minCleanableDirtyRatio: 0 },
     machine.clock.wallMs(),
   );

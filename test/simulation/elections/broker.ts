@@ -153,12 +153,12 @@ export class Broker implements FollowerHost, LeaderHost {
   /** Compacts the closed segments, like `LogCompactions`. Returns false if none is due. */
   compact(keepsDeletions: boolean): boolean {
     const { log, machine, highWatermark } = this;
-    const { segments, logStartOffset } = log;
+    const { segments, logStartOffset, modifiedMs } = log;
     const { now } = this.#replication;
     const stableEndOffset = log.producers.settledEnd(highWatermark);
     const cleanedTo = machine.recoveryPoints.cleanedOffset(slot);
     const rules = { minCompactionLagMs: 0, maxCompactionLagMs: Infinity, minCleanableDirtyRatio: 0 };
-    const range = findCleanable({ segments, logStartOffset, stableEndOffset, cleanedTo }, rules, now);
+    const range = findCleanable({ segments, logStartOffset, stableEndOffset, cleanedTo, modifiedMs }, rules, now);
     if (!range.isDue) return false;
     this.flush();
     this.writeCheckpoints();
