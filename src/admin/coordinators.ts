@@ -97,7 +97,9 @@ export const SHARE_STATE_LOG = '__share_group_state';
 /** Returns the configs that keep a coordinator's log whole. Apache Kafka sets them only if it creates the topic itself. */
 export function protectiveConfigs(topic: string): Record<string, string> {
   if (topic === SHARE_STATE_LOG) return { 'cleanup.policy': 'delete', 'retention.ms': '-1', 'retention.bytes': '-1' };
-  return Object.values<string>(COORDINATOR_LOGS).includes(topic) ? { 'cleanup.policy': 'compact' } : {};
+  const compacted = { 'cleanup.policy': 'compact' };
+  if (topic === COORDINATOR_LOGS.transaction) return { ...compacted, 'unclean.leader.election.enable': 'false' };
+  return topic === COORDINATOR_LOGS.group ? compacted : {};
 }
 const KEY_TYPES = { group: 0, transaction: 1 } as const;
 const FIND_COORDINATOR = { request: findCoordinatorRequest, response: findCoordinatorResponse, minVersion: 1 };

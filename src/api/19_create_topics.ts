@@ -10,7 +10,7 @@ import type { Encodable } from '../protocol/schema_language.ts';
 import { Rights } from '../security/authorizer/rights.ts';
 import { forwardedHandler, NOT_DONE, type CheckedHere } from './forwarded_call.ts';
 import type { ApiHost } from './host.ts';
-import { compactedIfOfCoordinator } from './coordinator_topics.ts';
+import { withProtectiveConfigs } from './coordinator_topics.ts';
 import { ConfigDescriptions } from './config_descriptions.ts';
 import type { Request } from './request.ts';
 
@@ -31,7 +31,7 @@ type Response = Encodable<typeof createTopicsResponse>;
  */
 export const createTopicsHandler = forwardedHandler({
   kind: Call.CreateTopics,
-  convertRequest: (body) => ({ ...body, topics: body.topics.map(compactedIfOfCoordinator) }),
+  convertRequest: (body) => ({ ...body, topics: body.topics.map(withProtectiveConfigs) }),
   check: checkNames,
   notDone,
   convertResponse: (decided, body, { apiVersion }, host) => {
@@ -81,7 +81,7 @@ function checkNames(
  * If another node is the active controller, its configs are there already. They stay, as in Apache Kafka.
  */
 function addConfigs(decided: CreateTopicsResponse, body: CreateTopicsRequest, host: ApiHost): void {
-  const asked = new Map(body.topics.map(compactedIfOfCoordinator).map(({ name, configs }) => [name, configs]));
+  const asked = new Map(body.topics.map(withProtectiveConfigs).map(({ name, configs }) => [name, configs]));
   const { written, nodeId } = host.node;
   const descriptions = new ConfigDescriptions(written, host.image.configs.ofBroker(nodeId));
   for (const topic of decided.topics) {

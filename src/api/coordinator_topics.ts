@@ -18,7 +18,7 @@ export function coordinatorTopic(name: CoordinatorTopic, host: ApiHost): NewTopi
     { name: 'segment.bytes', value: String(segmentBytes) },
   ];
   if (!isOfGroups) {
-    configs.push({ name: 'unclean.leader.election.enable', value: 'false' });
+    configs.push(CLEAN_ELECTIONS);
     // With fewer replicas, this minimum would leave none to spare. The controller sets it when the topic has grown.
     const minimum =
       transactionsTopic.minInsyncReplicas ?? (replicas >= INTERNAL_REPLICAS ? TRANSACTIONS_MIN_INSYNC : null);
@@ -36,12 +36,15 @@ function defaultReplicas({ image, node }: ApiHost): number {
 }
 
 /**
- * Makes the topic of a coordinator a compacted one if a client creates it without a `cleanup.policy`. With the default
- * policy, retention would remove the groups and transactional ids that have not changed for a while.
+ * Adds the configs that keep a coordinator's log whole, if the client that creates it has not set them. Retention would
+ * remove the groups and transactional ids that have not changed for a while, and an unclean election can tear transactions.
  */
-export function compactedIfOfCoordinator<Topic extends NewTopic>(topic: Topic): Topic {
-  if (!isCoordinatorTopic(topic.name) || topic.configs.some(({ name }) => name === COMPACTED.name)) return topic;
-  return { ...topic, configs: [...topic.configs, COMPACTED] };
+export function withProtectiveConfigs<Topic extends NewTopic>(topic: Topic): Topic {
+  if (!isCoordinatorTopic(topic.name)) return topic;
+  const wanted = topic.name === OFFSETS_TOPIC ? [COMPACTED] : [COMPACTED, CLEAN_ELECTIONS];
+  const missing = wanted.filter(({ name }) => !topic.configs.some((config) => config.name === name));
+  return { ...topic, configs: [...topic.configs, ...missing] };
 }
 
 const COMPACTED = { name: 'cleanup.policy', value: 'compact' };
+const CLEAN_ELECTIONS = { name: 'unclean.leader.election.enable', value: 'false' };

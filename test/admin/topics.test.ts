@@ -16,7 +16,10 @@ async function sentConfigs(name: string, configs = {}): Promise<string[]> {
 
 test("a coordinator's log is created safe from retention, unless the user decides otherwise", async () => {
   deepEqual(await sentConfigs('__consumer_offsets'), ['cleanup.policy=compact']);
-  deepEqual(await sentConfigs('__transaction_state'), ['cleanup.policy=compact']);
+  deepEqual(await sentConfigs('__transaction_state'), [
+    'cleanup.policy=compact',
+    'unclean.leader.election.enable=false',
+  ]);
   deepEqual(await sentConfigs('__share_group_state'), [
     'cleanup.policy=delete',
     'retention.ms=-1',

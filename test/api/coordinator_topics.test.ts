@@ -8,13 +8,13 @@ import { metadataRequest } from '../../src/protocol/schema/03_metadata.ts';
 import { createTopicsRequest } from '../../src/protocol/schema/19_create_topics.ts';
 import { frameOf, SmallShard } from '../shard/small_shard.ts';
 
-/** Returns the `cleanup.policy` of each topic that control is asked to create because of a request. */
-function policiesAfter(frame: Uint8Array): (string | null)[][] {
+/** Returns a config of each topic that control is asked to create because of a request. */
+function policiesAfter(frame: Uint8Array, key = 'cleanup.policy'): (string | null)[][] {
   const policies: (string | null)[][] = [];
   const shard = new SmallShard({
     executeOnControl: ({ body, apiVersion }) => {
       for (const { configs } of codecOf(createTopicsRequest).decode(body, apiVersion)!.topics) {
-        policies.push(configs.filter(({ name }) => name === 'cleanup.policy').map(({ value }) => value));
+        policies.push(configs.filter(({ name }) => name === key).map(({ value }) => value));
       }
     },
   });
@@ -57,4 +57,11 @@ test('the topic of the transactions gets a minimum of two replicas only if it ha
   deepEqual(created(5, 2, null), [2, undefined]);
   deepEqual(created(5, 3, 1), [3, '1']);
   deepEqual(created(1, null, 2), [1, '2']);
+});
+
+test('the topic of the transactions has no unclean elections, unless the client that creates it asks for them', () => {
+  const key = 'unclean.leader.election.enable';
+  const topic = { name: TRANSACTIONS_TOPIC, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] };
+  const topics = [topic, { ...topic, configs: [{ name: key, value: 'true' }] }, { ...topic, name: OFFSETS_TOPIC }];
+  deepEqual(policiesAfter(frameOf(createTopicsRequest, 7, 1, { topics }), key), [['false'], ['true'], []]);
 });
