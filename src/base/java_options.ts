@@ -36,10 +36,17 @@ export function javaPropertyNames(variables: Variables): string[] {
   return [...new Set(JAVA_VARIABLES.flatMap((variable) => variables[variable]?.match(PROPERTY_NAME) ?? []))];
 }
 
+/** Returns the variables that make Java read further options from a file. */
+export function variablesWithOptionFiles(variables: Variables): string[] {
+  return JAVA_VARIABLES.filter((variable) => variables[variable]?.match(WORD)?.some((word) => OPTION_FILE.test(word)));
+}
+
 /** Removes the options that `javaSecurityOption` finds from the text of a variable. */
 export function withoutSecurityOptions(text: string): string {
   return text.replace(OPTION, '');
 }
 
-const PROPERTY_NAME = /(?<=(?:^|[\s"'])-D)[\w.]+(?==\S)/g;
-const OPTION = /-Djava\.security\.(auth\.login\.config|krb5\.conf|krb5\.realm)==?["']?([^\s"']+)/g;
+const WORD = /(?:"[^"]*"|'[^']*'|\S)+/g;
+const OPTION_FILE = /^["']?(?:@|-XX:VMOptionsFile=)/;
+const PROPERTY_NAME = /(?<=(?:^|[\s"'])-D["']?)[\w.]+(?=["']?=\S)/g;
+const OPTION = /-D["']?java\.security\.(auth\.login\.config|krb5\.conf|krb5\.realm)["']?==?["']?([^\s"']+)/g;

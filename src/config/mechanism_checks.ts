@@ -1,5 +1,7 @@
+import { variablesWithOptionFiles, type Variables } from '../base/java_options.ts';
 import { isLoopback } from './address.ts';
 import { readKerberosClient, readKerberosServer } from './kerberos_config.ts';
+import type { NodeConfig } from './node_config.ts';
 import { readOAuthClient } from './oauth_client_config.ts';
 import { JWKS_URL, readOAuthServer, UNSIGNED } from './oauth_server_config.ts';
 import type { ConfigFindings } from './problems.ts';
@@ -44,6 +46,21 @@ export function checkServerMechanism(
   const plainHost = /^http:\/\/(?:[^/]*@)?(?:\[([^\]]+)\]|([^/:]+))/i.exec(keys.endpoint.url);
   if (plainHost !== null && !isLoopback(plainHost[1] ?? plainHost[2]!)) {
     report(findings.warnings, `${JWKS_URL} uses http, so whoever can change that traffic can forge tokens; use https`);
+  }
+}
+
+/** Refuses a file of Java options where it could hide the users of PLAIN, the realm of Kerberos, or a check of tokens. */
+export function checkJavaOptionFiles(
+  environment: Variables,
+  { listeners }: NodeConfig,
+  findings: ConfigFindings,
+): void {
+  const offered = listeners.flatMap(({ sasl }) => sasl?.mechanisms ?? []);
+  if (!offered.some(({ name }) => ['PLAIN', 'GSSAPI', 'OAUTHBEARER'].includes(name))) return;
+  for (const variable of variablesWithOptionFiles(environment)) {
+    findings.errors.push(
+      `${variable} names a file of options that may decide who gets in, but Millrace does not read it; write its options into the variable instead`,
+    );
   }
 }
 

@@ -9,6 +9,7 @@ import { findNodeKey, NODE_KEYS } from './keys.ts';
 import { STORED_KEYS } from './keys/replication.ts';
 import { findBrokerKey, isLoginKey, isTlsOrLoginKey, readListenerKey, type ListenerKey } from './listener_keys.ts';
 import { checkLockOut } from './lock_out.ts';
+import { checkJavaOptionFiles } from './mechanism_checks.ts';
 import { configSuggestion, limitedNameSearch, type NameSearch } from './nearest.ts';
 import type { NodeConfig } from './node_config.ts';
 import { isSecretUrl } from './oauth_endpoint.ts';
@@ -112,6 +113,7 @@ export function resolveConfig(sources: ConfigSources): ResolvedConfig {
   const node = buildNodeConfig(values, sources.machine, start, findings);
   if (node !== null) checkLockOut(values, node, findings);
   if (node !== null) checkStrimziVariables(sources.environment, node, findings);
+  if (node !== null) checkJavaOptionFiles(sources.environment, node, findings);
   warnOfPrefixes(values, listenerSettings, node, findings);
   if (node !== null) warnOfUnusedLogins(listenerSettings, node, findings);
   for (const entry of written.values()) {

@@ -138,3 +138,24 @@ test('the scope in a login module is trimmed, as in Java', () => {
   const { source } = readOAuthClient({ name: 'OAUTHBEARER', configs, options: new Map([['scope', ' a ']]) });
   assert.partialDeepStrictEqual(source, { scope: 'a' });
 });
+
+function errorsWithOptions(JDK_JAVA_OPTIONS: string, mechanism = 'OAUTHBEARER'): string {
+  const listeners = 'listeners=PLAINTEXT://127.0.0.1:9092,SASL_PLAINTEXT://127.0.0.1:9094';
+  const file = [listeners, KEYS, ISSUER, AUDIENCE, `sasl.enabled.mechanisms=${mechanism}`].join('\n');
+  return resolveFile(file, { environment: { JDK_JAVA_OPTIONS } }).errors.join();
+}
+
+test('a Java option counts with quotes behind its -D', () => {
+  for (const option of ['-D"oauth.custom.claim.check=@.a == 1"', "-D'oauth.custom.claim.check'=a"]) {
+    assert.match(errorsWithOptions(option), /would decide who gets in/);
+  }
+  assert.match(errorsWithOptions('-D"java.security.auth.login.config=/missing"'), /JAAS file \/missing /);
+});
+
+test('a file of Java options stops a node whose logins could depend on it', () => {
+  for (const options of ['@/options', '-Xmx1g "@options"', '-XX:VMOptionsFile=/options']) {
+    assert.match(errorsWithOptions(options), /JDK_JAVA_OPTIONS names a file of options/);
+    assert.equal(errorsWithOptions(options, 'SCRAM-SHA-256'), '');
+  }
+  assert.equal(errorsWithOptions('-Da=b@c -Dd="@e @f"'), '');
+});
