@@ -2,6 +2,7 @@ import type { NodeConfig } from './config/node_config.ts';
 import { METADATA_TOPIC_DIRECTORY } from './metadata/metadata_topic.ts';
 import type { DiskOptions } from './platform/disk/disk.ts';
 import type { PoolBudgetMemory } from './platform/disk/pool_budget.ts';
+import type { KerberosBudgets } from './platform/kerberos/kerberos.ts';
 import type { FastPathState } from './platform/fast_paths.ts';
 import type { SystemCall } from './platform/system_calls.ts';
 import { counter, CounterBlock } from './shared-memory/counters.ts';
@@ -13,8 +14,7 @@ export interface ShardProgramBoot {
   readonly shard: ShardBoot;
   /** Limits the disk calls of all threads together. */
   readonly poolBudget: PoolBudgetMemory;
-  /** Limits the calls of all shards that may wait for the KDC of Kerberos. */
-  readonly kdcBudget: PoolBudgetMemory;
+  readonly kerberosBudgets: KerberosBudgets;
 }
 
 /** The data that a background thread gets at its start. */

@@ -17,11 +17,11 @@ import { holdDirectories } from './platform/held_directories.ts';
 import { createClock } from './platform/clock.ts';
 import { createDigests } from './platform/digests.ts';
 import { createDisk } from './platform/disk/disk.ts';
-import { allocateHalfOfPool, allocatePoolBudget } from './platform/disk/pool_budget.ts';
+import { allocatePoolBudget } from './platform/disk/pool_budget.ts';
 import { createEntropy } from './platform/entropy.ts';
 import { endProofs, endProofsAtExit, FastPaths, newFastPathState, type FastPathState } from './platform/fast_paths.ts';
 import { offersForeignFunctions } from './platform/foreign_functions.ts';
-import { kerberos } from './platform/kerberos/kerberos.ts';
+import { allocateKerberosBudgets, kerberos } from './platform/kerberos/kerberos.ts';
 import { createKernels } from './platform/kernels.ts';
 import { addressesOf, listenAddressOf } from './platform/host_addresses.ts';
 import { createNetwork } from './platform/network/network.ts';
@@ -139,7 +139,7 @@ async function startControl(
     release();
     return taken;
   }
-  const budgets = { poolBudget, kdcBudget: allocateHalfOfPool(poolThreads) };
+  const budgets = { poolBudget, kerberosBudgets: allocateKerberosBudgets(poolThreads) };
   const ports: ControlPorts = {
     clock: createClock(),
     digests: createDigests(),

@@ -5,7 +5,7 @@ import { createDisk } from '../src/platform/disk/disk.ts';
 import { createEntropy } from '../src/platform/entropy.ts';
 import { FastPaths } from '../src/platform/fast_paths.ts';
 import { proveForeignFunctions } from '../src/platform/foreign_functions.ts';
-import { kerberos, shareKdcBudget } from '../src/platform/kerberos/kerberos.ts';
+import { kerberos, shareKerberosBudgets } from '../src/platform/kerberos/kerberos.ts';
 import { createKernels } from '../src/platform/kernels.ts';
 import { createLog, logToTerminal } from '../src/platform/log.ts';
 import { createNetwork } from '../src/platform/network/network.ts';
@@ -28,8 +28,8 @@ const socketPaths = await proveSocketPaths(fastPaths);
 const foreignFunctions = proveForeignFunctions(fastPaths);
 
 const { threads, boot, takeMemory } = await enterShardThread();
-const { shard, poolBudget, kdcBudget } = boot as ShardProgramBoot;
-shareKdcBudget(kdcBudget);
+const { shard, poolBudget, kerberosBudgets } = boot as ShardProgramBoot;
+shareKerberosBudgets(kerberosBudgets);
 const countSystemCall = systemCallCounter(shard.shared, shard.thread);
 const kernels = createKernels(fastPaths);
 // An arena that begins at 0 has a buffer of its own.

@@ -36,9 +36,9 @@ export function allocatePoolBudget(poolThreads: number, logDirs: number): PoolBu
   return memory;
 }
 
-/** Allocates a separate budget of half the pool, for calls that use no log directory but can hang. */
-export function allocateHalfOfPool(poolThreads: number): PoolBudgetMemory {
-  return allocatePoolBudget(threadsKept + Math.floor(poolThreads / 2), 0);
+/** Allocates a separate budget of some threads, for calls that use no log directory but can hang. */
+export function allocatePartOfPool(threads: number): PoolBudgetMemory {
+  return allocatePoolBudget(threadsKept + Math.floor(threads), 0);
 }
 
 /**

@@ -8,7 +8,7 @@ import {
   type KerberosKeys,
   type SecurityContext,
 } from '../../port/kerberos.ts';
-import { PoolBudget, type PoolBudgetMemory } from '../disk/pool_budget.ts';
+import { allocatePartOfPool, PoolBudget, type PoolBudgetMemory } from '../disk/pool_budget.ts';
 import {
   GssError,
   GssLibrary,
@@ -94,11 +94,19 @@ export const kerberos: Kerberos = {
 };
 
 /**
- * Makes this thread share a budget with others, for the calls that may ask the KDC. A node can have more shards than the
- * pool has threads, so a KDC that hangs would otherwise stop all syncs, and with them the changes of ACLs.
+ * Limits the calls of all shards together. A node can have more shards than the pool has threads, so a KDC, keytab or replay
+ * cache that hangs would otherwise stop all syncs, and with them the changes of ACLs.
  */
-export function shareKdcBudget(memory: PoolBudgetMemory): void {
-  initiating.budget = new PoolBudget(memory);
+export type KerberosBudgets = Readonly<Record<'initiating' | 'accepting', PoolBudgetMemory>>;
+
+export function allocateKerberosBudgets(poolThreads: number): KerberosBudgets {
+  return { initiating: allocatePartOfPool(poolThreads / 2), accepting: allocatePartOfPool(poolThreads / 4) };
+}
+
+/** Makes this thread keep to the budgets. */
+export function shareKerberosBudgets(budgets: KerberosBudgets): void {
+  initiating.budget = new PoolBudget(budgets.initiating);
+  accepting.budget = new PoolBudget(budgets.accepting);
 }
 
 const [GSS_C_INITIATE, GSS_C_ACCEPT] = [1, 2];
