@@ -127,6 +127,7 @@ export class ServerLogin {
     if (apiKey === expected || apiKey === ApiKey.SaslHandshake) return null;
     if (this.#stage === 'exchange') return `${apiName(apiKey)} in the middle of a login`;
     if (apiKey === ApiKey.IssueCertificate && this.#listener.issuesCertificates) return null;
+    if (apiKey === KERBEROS_TOKEN_START) return 'a Kerberos token without SaslHandshake; upgrade the client';
     return `${apiName(apiKey)} before a login; this listener needs SASL, so check security.protocol in the client`;
   }
 
@@ -306,6 +307,8 @@ export const LOGIN_MS_MAX = 10_000;
 const FIRST_FRAME_BYTES_MAX = 64 * 1024;
 /** The longest login, with GSSAPI, takes six. */
 const REQUESTS_MAX = 16;
+/** The tag and length form of a first token (RFC 2743, 3.1), which old clients send in place of a request. */
+const KERBEROS_TOKEN_START = 0x6082;
 const LINGER_MS = 250;
 /**
  * While Java's client logs in again, it overlooks a response that it has decrypted together with an earlier one, and can sleep

@@ -1,4 +1,4 @@
-import { deepEqual } from 'node:assert/strict';
+import { deepEqual, match } from 'node:assert/strict';
 import { test } from 'node:test';
 import type { TlsSession } from '../../../src/port/tls.ts';
 import { ApiKey } from '../../../src/protocol/api_keys.ts';
@@ -47,4 +47,8 @@ test('a client with a wrong mechanism is not offered that of the nodes', () => {
   const offered: string[] = [];
   login.handshake('PLAIN', 1, (response) => void offered.push(...response.mechanisms));
   deepEqual(offered, ['SCRAM-SHA-512']);
+});
+
+test('a Kerberos token without a handshake is not blamed on security.protocol', () => {
+  match(connect('PLAIN', null).login.refusal(0x6082, 0, 0, 0)!, /Kerberos token without SaslHandshake/);
 });

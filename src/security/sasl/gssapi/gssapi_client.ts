@@ -20,7 +20,8 @@ export class GssapiClientExchange implements ClientExchange {
     if (this.#awaits === 'offer') return done(this.#choose(token));
     this.#context.step(token, (outcome) => {
       if (outcome instanceof KerberosFailure) {
-        return done({ kind: 'failure', why: `${outcome.why} (for the service ${this.#service})` });
+        const alias = /Server .*not found/.test(outcome.why) ? CANONICAL_HOST : '';
+        return done({ kind: 'failure', why: `${outcome.why} (for the service ${this.#service}${alias})` });
       }
       if (outcome.isEstablished) this.#awaits = 'offer';
       done(stepOf(outcome.token));
@@ -43,3 +44,6 @@ export class GssapiClientExchange implements ClientExchange {
 function stepOf(token: Uint8Array | KerberosFailure): ClientStep {
   return token instanceof KerberosFailure ? { kind: 'failure', why: token.why } : { kind: 'send', token };
 }
+
+/** Unlike Java, the library replaces an alias by default, and its error does not say with what. */
+const CANONICAL_HOST = '; if that exists, set dns_canonicalize_hostname = false in krb5.conf';

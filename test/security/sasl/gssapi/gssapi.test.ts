@@ -74,7 +74,7 @@ describe('GSSAPI', { skip: skipKdc }, () => {
     assert.match(await logIn(client(kdc.options('alice'), 'other'), server()), /^server: /);
     assert.match(
       await logIn(client(kdc.options('alice'), 'none'), server()),
-      /^client: .*not found in Kerberos database.* none\/localhost/,
+      /^client: .*not found in Kerberos database.* none\/localhost.*dns_canonicalize_hostname/,
     );
     kdc.administer('cpw -randkey dave');
     assert.match(await logIn(client(kdc.options('dave')), server()), /^client: /);
