@@ -10,7 +10,7 @@ import { within } from './time_limit.ts';
 
 type Host = ServerHost & { readonly node: ObservedNode };
 /** How a question has ended. It is `refused` if TLS, the login, an ACL or a connection limit has stopped it. */
-type Outcome = 'answered' | 'refused' | 'silent';
+type Outcome = 'answered' | 'ailing' | 'refused' | 'silent';
 
 /**
  * Notices that the cluster goes on without this node. The node still knows deleted users and topics then, and would act for
@@ -84,8 +84,9 @@ export class Isolation {
     this.#newest = { nodeId, appliedEnd: told.appliedEnd };
   }
 
-  #outcomeOf(told: Rejectable | AdminError): Outcome {
-    if (told.errorCode === ErrorCode.NONE) return 'answered';
+  #outcomeOf(told: (Rejectable & { readonly ailment: string }) | AdminError): Outcome {
+    // A broker that is not well may be cut off too, so its answer does not show that this node is up to date.
+    if (told.errorCode === ErrorCode.NONE) return 'ailment' in told && told.ailment !== '' ? 'ailing' : 'answered';
     if (told.errorCode === ErrorCode.CLUSTER_AUTHORIZATION_FAILED) return 'refused';
     if (!(told instanceof UnansweredError)) return 'silent';
     const { outcome } = told;

@@ -60,7 +60,7 @@ test('a node without controllers refuses while it lacks descriptors, but not bec
   await isolation.check();
 });
 
-test('a node without controllers refuses while brokers do not let it ask, unless one answers', async () => {
+test('a node without controllers refuses while brokers do not let it ask, unless a healthy one answers', async () => {
   const refused = { failure: 'refused', cause: 'unsecured' };
   const down = { failure: 'unreachable' };
   let outcomes: readonly object[] = [];
@@ -88,6 +88,9 @@ test('a node without controllers refuses while brokers do not let it ask, unless
   equal(await admits({ failure: 'timed-out', awaitedCredentials: true }, down), false);
   equal(await admits(refused, { errorCode: ErrorCode.NONE, appliedEnd: 10 }), true);
   equal(await admits({ errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED, appliedEnd: 0 }), false);
+  const cutOffToo = { errorCode: ErrorCode.NONE, appliedEnd: 10, ailment: 'has no leader of the quorum' };
+  equal(await admits(refused, cutOffToo), false);
+  equal(await admits(down, cutOffToo), true);
   const atLimit = { failure: 'unreachable', closedAfterAccept: true };
   equal(await admits(atLimit, down), false);
   config.http.isSecured = false;
