@@ -6,12 +6,16 @@ import { readServerSafely } from '../../platform/tls/peers.ts';
 import type { PostOutcome } from './export_queue.ts';
 import { BYTES, fieldsOf, messagesOf, tag, VARINT } from './protobuf.ts';
 
+/** Number of requests that Node has not ended. Each holds a descriptor, even after its timeout. */
+let openRequests = 0;
+
 /** Makes one request of OTLP/HTTP. It never rejects, and follows no redirect. */
 export async function postOtlp(
   { endpoint, headers, timeoutMs }: Pick<OtlpConfig, 'endpoint' | 'headers' | 'timeoutMs'>,
   signal: 'metrics' | 'traces',
   body: Uint8Array,
 ): Promise<PostOutcome> {
+  if (openRequests >= OPEN_REQUESTS_MAX) return { status: 0, why: STUCK, retryAfterMs: 0 };
   const timeout = AbortSignal.timeout(timeoutMs);
   try {
     const url = new URL(`${endpoint}/v1/${signal}`);
@@ -26,6 +30,16 @@ export async function postOtlp(
           if (received.length < RESPONSE_BYTES_MAX) received = Buffer.concat([received, chunk]);
         });
         response.on('close', () => resolve(outcomeOf(response, received)));
+      });
+      // Node ignores the signal while TLS begins in a proxy's tunnel, and offers no way to close that connection.
+      const giveUp = (): void => {
+        if (sent.socket === null) reject(new Error('no connection'));
+      };
+      timeout.addEventListener('abort', giveUp);
+      openRequests++;
+      sent.once('close', () => {
+        openRequests--;
+        timeout.removeEventListener('abort', giveUp);
       });
       sent.on('error', reject).on('upgrade', (_, socket) => {
         socket.destroy();
@@ -80,5 +94,7 @@ function remarkOf(parts: Iterable<Uint8Array>): { readonly number: number; reado
 
 const NO_HTTP = 'it does not speak HTTP/1.1; a collector usually has gRPC on port 4317, and HTTP on 4318';
 const NO_TLS = 'it does not speak TLS; turn that on in the collector, or begin the URL with http://';
+const OPEN_REQUESTS_MAX = 32;
+const STUCK = `a proxy keeps ${OPEN_REQUESTS_MAX} connections open without passing on a response; restart the proxy`;
 const RESPONSE_BYTES_MAX = 64 * 1024;
 const MESSAGE_LENGTH_MAX = 300;

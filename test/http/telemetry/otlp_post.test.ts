@@ -1,4 +1,5 @@
 import { deepEqual, equal, match } from 'node:assert/strict';
+import http from 'node:http';
 import { test } from 'node:test';
 import { postOtlp } from '../../../src/http/telemetry/otlp_post.ts';
 import { field, startReceiver } from './otlp.ts';
@@ -45,4 +46,17 @@ test('the outcome has the reason that the endpoint gives, also if it takes a par
     using receiver = await startReceiver((response) => response.writeHead(status, { 'content-type': type }).end(body));
     deepEqual(await post(receiver.url), { status, why, retryAfterMs: 0 });
   }
+});
+
+test('requests that never get a connection time out, and do not pile up', { timeout: 10_000 }, async (t) => {
+  using receiver = await startReceiver((response) => response.end());
+  const tunnels: ((error: Error) => void)[] = [];
+  const connect = (_options: unknown, done: (error: Error) => void): undefined => void tunnels.push(done);
+  const { mock } = t.mock.method(http.globalAgent, 'createConnection', connect as never);
+  for (let at = 0; at < 32; at++) equal((await post(receiver.url, 1)).why, 'no response within 1 ms');
+  match((await post(receiver.url)).why, /restart the proxy/);
+  mock.restore();
+  for (const fail of tunnels) fail(new Error('closed'));
+  await new Promise((resolve) => setImmediate(resolve));
+  equal((await post(receiver.url)).status, 200);
 });
