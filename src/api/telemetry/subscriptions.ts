@@ -29,6 +29,8 @@ export class Subscriptions {
   readonly #compiled = new Map<string, Pattern | null>();
   #compiledWeight = 0;
   #ignoredCount = 0;
+  /** How often the compiler of expressions could not be loaded. Each time outdates the demand that was being computed. */
+  #failedLoads = 0;
 
   constructor(configs: ConfigsImage, patterns: Patterns, log: Log) {
     this.#configs = configs;
@@ -40,9 +42,9 @@ export class Subscriptions {
     return this.#configs.ofType(configResourceType.clientMetrics).size === 0;
   }
 
-  /** A number that is different whenever a subscription may have changed. */
+  /** A number that is different whenever the demand on a client may have changed. */
   get version(): number {
-    return this.#configs.changes;
+    return this.#configs.changes + this.#failedLoads;
   }
 
   /** Combines the subscriptions that match a client. Yields after some milliseconds of work. */
@@ -73,8 +75,8 @@ export class Subscriptions {
   }
 
   #current(): readonly Subscription[] {
-    if (this.#readAt === this.version) return this.#all;
-    this.#readAt = this.version;
+    if (this.#readAt === this.#configs.changes) return this.#all;
+    this.#readAt = this.#configs.changes;
     this.#all = this.#read();
     const used = new Set(this.#all.flatMap(({ match }) => [...match.values()]));
     for (const [expression, pattern] of this.#compiled) {
@@ -107,7 +109,10 @@ export class Subscriptions {
     const known = this.#compiled.get(expression);
     if (known !== undefined) return known;
     const compiled = this.#patterns.compile(expression);
-    if (compiled === NO_COMPILER) return null;
+    if (compiled === NO_COMPILER) {
+      this.#failedLoads++;
+      return null;
+    }
     if (typeof compiled === 'string') {
       const fields = { subscription, expression, why: compiled };
       this.#log.warn('a subscription to client metrics matches nobody; write its expression for RE2', fields);

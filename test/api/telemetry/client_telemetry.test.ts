@@ -4,6 +4,8 @@ import { PUSHED } from '../../../src/api/telemetry/telemetry_messages.ts';
 import { ByteReader } from '../../../src/base/bytes.ts';
 import { uuidOfWords, ZERO_UUID } from '../../../src/base/uuid.ts';
 import { configResourceType } from '../../../src/metadata/configs_image.ts';
+import { patterns } from '../../../src/platform/patterns.ts';
+import { NO_COMPILER } from '../../../src/port/patterns.ts';
 import { ApiKey } from '../../../src/protocol/api_keys.ts';
 import { codecOf } from '../../../src/protocol/codec.ts';
 import { errorName } from '../../../src/protocol/errors.ts';
@@ -261,4 +263,14 @@ test('a push that nobody has asked for is discarded, and one that finds the mail
   mailbox.isFull = true;
   equal(wanted.push(), 'NONE');
   deepEqual([mailbox.all(PUSHED), counted(counter.pushesDropped)], [[], 1]);
+});
+
+test('a connection is matched again if the compiler of expressions could not be loaded', (t) => {
+  const { client, subscribe } = start();
+  subscribe('a', { metrics: 'a', match: 'client_id=shop' });
+  const one = client();
+  const { mock } = t.mock.method(patterns, 'compile', () => NO_COMPILER);
+  deepEqual(one.get().requestedMetrics, []);
+  mock.restore();
+  deepEqual(one.get().requestedMetrics, ['a']);
 });
