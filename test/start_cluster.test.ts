@@ -131,6 +131,8 @@ test('a cluster with a log directory can be started again, with the same number 
     await using second = await startCluster({ nodes: 2, dataDirectory });
     equal(second.clusterId, first.clusterId);
     equal((await second.waitForTopic('kept')).length, 2);
+    await Promise.all([second.nodes[1]!.kill(), second.nodes[1]!.stop()]);
+    equal(second.nodes[1]!.state, 'killed');
   } finally {
     await rm(dataDirectory, { recursive: true });
   }

@@ -161,11 +161,12 @@ export class LocalCluster {
 
   /** Stops all nodes and removes temporary data. Nodes whose data is removed need no clean stop. */
   async stop(): Promise<void> {
-    try {
-      if (!this.#isTemporary) for (const node of this.nodes) await node.stop();
-    } finally {
-      await this.#resources.disposeAsync();
+    const failures: unknown[] = [];
+    for (const node of this.#isTemporary ? [] : this.nodes) {
+      await node.stop().catch((error: unknown) => failures.push(error));
     }
+    await this.#resources.disposeAsync();
+    if (failures.length > 0) throw failures[0];
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

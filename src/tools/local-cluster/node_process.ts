@@ -130,6 +130,7 @@ export class NodeProcess {
   /** Stops the node cleanly. Rejects if the process has ended in another way. Does nothing if it had ended before. */
   async stop(): Promise<void> {
     if (this.#child === null) return;
+    if (this.#state === 'killed') return keepingAlive(this.#ended);
     this.#enter('stopping');
     this.#signal('SIGTERM');
     // A paused process would see the signal only later.
