@@ -7,7 +7,7 @@ import type { TopicLeaders } from '../../client/leader_lookup.ts';
 import { LocalCluster, type LocalMachine } from '../local-cluster/local_cluster.ts';
 import type { NodeProcess } from '../local-cluster/node_process.ts';
 import { viewCluster, type ClusterView } from './cluster_view.ts';
-import { commandOfKey, commandOfLine, type DevCommand } from './commands.ts';
+import { commandOfKey, commandOfLine, typedKeys, type DevCommand } from './commands.ts';
 import { LiveText } from './live_text.ts';
 import { changesBetween, introduction, tableLines } from './screen.ts';
 
@@ -66,8 +66,13 @@ export async function runDev(request: DevRequest, output: Output, surroundings: 
     ),
   ]);
   await session.ended;
-  await cluster.stop();
-  return 0;
+  try {
+    await cluster.stop();
+    return 0;
+  } catch (error) {
+    output.complain(`error: ${visibleText((error as Error).message)}\n`);
+    return 1;
+  }
 }
 
 function consoleLines({ entries }: DevRequest, { nodes }: LocalCluster): string[] {
@@ -157,9 +162,8 @@ class DevSession {
     const count = this.#nodes.length;
     if (terminal !== null && input.isTTY) {
       input.setRawMode(true);
-      // Several keys can arrive together.
       input.on('data', (keys: Buffer) => {
-        for (const key of keys.toString()) {
+        for (const key of typedKeys(keys.toString(), count)) {
           const command = commandOfKey(key, this.#chosen, count);
           if (command !== null) void this.#carryOut(command);
         }
