@@ -6,6 +6,7 @@ import { accepted, AdminError, orFailure, unlessDenied } from './admin_error.ts'
 import { distinctNodes } from './brokers.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { configList, describeConfigs } from './configs.ts';
+import { partitionsToCreate } from './coordinator_partitions.ts';
 import { protectiveConfigs } from './coordinators.ts';
 import { replicaSizes } from './log_dirs.ts';
 import { addingReplicas, withoutMoves, type AddingReplicas } from './moves/reassignments.ts';
@@ -79,12 +80,12 @@ export async function describeTopic(cluster: ClusterClient, name: string): Promi
 }
 
 export async function createTopic(cluster: ClusterClient, topic: NewTopic): Promise<CreatedTopic> {
-  const { name, partitions = -1, replicationFactor = -1, configs = {}, dryRun = false } = topic;
+  const { name, partitions, replicationFactor = -1, configs = {}, dryRun = false } = topic;
   const timeoutMs = cluster.options.requestTimeoutMs;
   const topics = [
     {
       name: checkedName(name),
-      numPartitions: partitions,
+      numPartitions: (await partitionsToCreate(cluster, name, partitions)) ?? -1,
       replicationFactor,
       assignments: [],
       configs: configList({ ...protectiveConfigs(name), ...configs }),

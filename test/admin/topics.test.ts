@@ -1,18 +1,49 @@
-import { deepEqual } from 'node:assert/strict';
+import { deepEqual, equal, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
+import { AdminError } from '../../src/admin/admin_error.ts';
 import type { ClusterClient } from '../../src/admin/cluster_client.ts';
+import type { NewTopic } from '../../src/admin/shapes/topics.ts';
 import { createTopic } from '../../src/admin/topics.ts';
 import type { CreateTopicsRequest } from '../../src/protocol/schema/19_create_topics.ts';
 
-async function sentConfigs(name: string, configs = {}): Promise<string[]> {
-  let sent: string[] = [];
-  const askAny = (_api: unknown, { topics }: CreateTopicsRequest) => {
-    sent = topics[0]!.configs.map((config) => `${config.name}=${config.value}`);
-    return Promise.resolve({ topics: [{ errorCode: 0 }] });
+/** Broker 0 is Millrace, and each further one is Apache Kafka with this count, or fails to tell it. */
+async function sentTopic(topic: NewTopic, counts: (number | AdminError)[] = [], exists = false) {
+  let sent: CreateTopicsRequest['topics'] = [];
+  const brokers = [0, ...counts].map((_, brokerId) => ({ brokerId, nodeId: brokerId }));
+  const cluster = {
+    options: {},
+    learn() {},
+    metadata: () => Promise.resolve({ brokers, topics: [{ partitions: exists ? [{}] : [] }] }),
+    versionsOf: (nodeId: number) => Promise.resolve({ isMillrace: nodeId === 0 }),
+    ask(nodeId: number) {
+      const count = counts[nodeId - 1];
+      if (count instanceof AdminError) return Promise.reject(count);
+      const configs = [{ name: 'offsets.topic.num.partitions', value: String(count) }];
+      return Promise.resolve({ results: [{ errorCode: 0, configs }] });
+    },
+    askAny(_api: unknown, { topics }: CreateTopicsRequest) {
+      sent = topics;
+      return Promise.resolve({ errorCode: 0, brokers, topics: [{ errorCode: 0 }] });
+    },
   };
-  await createTopic({ options: {}, askAny } as unknown as ClusterClient, { name, configs, dryRun: true });
-  return sent;
+  await createTopic(cluster as unknown as ClusterClient, { ...topic, dryRun: true });
+  return sent[0]!;
 }
+
+async function sentConfigs(name: string, configs = {}): Promise<string[]> {
+  return (await sentTopic({ name, configs })).configs.map((config) => `${config.name}=${config.value}`);
+}
+
+test("a coordinator's log gets the partitions that running brokers of Apache Kafka expect", async () => {
+  const name = '__consumer_offsets';
+  equal((await sentTopic({ name }, [50, 50])).numPartitions, 50);
+  await rejects(sentTopic({ name, partitions: 100 }, [50]), /100 partitions.*broker 1 .*num.partitions=50/);
+  await rejects(sentTopic({ name }, [50, 3]), /broker 2 .*num.partitions=3/);
+  await rejects(sentTopic({ name }, [new AdminError('denied', 'no right')]), /no right.*first use/);
+  equal((await sentTopic({ name, partitions: 100 })).numPartitions, 100);
+  equal((await sentTopic({ name, partitions: 100 }, [50], true)).numPartitions, 100);
+  equal((await sentTopic({ name: 'orders' }, [50])).numPartitions, -1);
+});
 
 test("a coordinator's log is created safe from retention, unless the user decides otherwise", async () => {
   deepEqual(await sentConfigs('__consumer_offsets'), ['cleanup.policy=compact']);
