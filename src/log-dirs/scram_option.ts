@@ -4,7 +4,7 @@ import { hasLostCharacters } from '../config/value.ts';
 import type { MetadataRecord } from '../metadata/records.ts';
 import type { Digests } from '../port/digests.ts';
 import {
-  SALT_BYTES,
+  newSalt,
   saltPassword,
   SCRAM_MECHANISMS,
   scramCredentialRecord,
@@ -91,13 +91,12 @@ function recordOf(
   if (!Number.isInteger(iterations) || iterations < iterationsMin || iterations > iterationsMax) {
     return `iterations must be a whole number from ${iterationsMin} to ${iterationsMax}`;
   }
-  const salt = fields.has('salt') ? decodeBase64(fields.get('salt')!) : new Uint8Array(SALT_BYTES);
+  const salt = fields.has('salt') ? decodeBase64(fields.get('salt')!) : newSalt(entropy);
   if (salt === null || salt.length === 0) return 'salt must be base64';
   const salted = fields.get('saltedpassword');
   const password = fields.get('password');
   if ((salted === undefined) === (password === undefined)) return 'give either password or saltedpassword';
   if (password !== undefined) {
-    if (!fields.has('salt')) entropy.fill(salt);
     const bytes = kernels.encodeText(password);
     return scramCredentialRecord(digests, name, saltPassword(digests, mechanism, bytes, salt, iterations));
   }

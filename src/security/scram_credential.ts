@@ -24,11 +24,23 @@ export const SCRAM_MECHANISMS: readonly ScramMechanism[] = [
 /** Length of the salts that Millrace chooses. */
 export const SALT_BYTES = 24;
 
+/** Returns a salt of 124 random bits. It is text like those of Kafka's tools, because kafka-ts decodes salts as UTF-8. */
 export function newSalt(entropy: Entropy): Uint8Array {
   const salt = new Uint8Array(SALT_BYTES);
   entropy.fill(salt);
-  return salt;
+  return textSalt(salt);
 }
+
+/** Maps each byte to a digit or a small letter. */
+export function textSalt(bytes: Uint8Array): Uint8Array {
+  return bytes.map((byte) => BASE_36.charCodeAt(byte % BASE_36.length));
+}
+
+export function isTextSalt(salt: Uint8Array): boolean {
+  return salt.every((byte) => BASE_36.includes(String.fromCharCode(byte)));
+}
+
+const BASE_36 = '0123456789abcdefghijklmnopqrstuvwxyz';
 
 /** A password after PBKDF2. The component that received the password computes this, and passes on nothing else. */
 export interface SaltedPassword {

@@ -9,7 +9,7 @@ import { oauthServerOf } from '../../security/sasl/oauth/oauthbearer.ts';
 import { plainServer } from '../../security/sasl/plain.ts';
 import { ScramAccounts } from '../../security/sasl/scram_accounts.ts';
 import type { ServerTools } from '../../security/sasl/tools.ts';
-import { newSalt, SCRAM_MECHANISMS, scramKeys, type ScramMechanism } from '../../security/scram_credential.ts';
+import { SCRAM_MECHANISMS, scramKeys, type ScramMechanism } from '../../security/scram_credential.ts';
 
 /** A login that has succeeded. */
 export interface Login {
@@ -31,13 +31,13 @@ export class Credentials {
   readonly #bearer: readonly { readonly begin: () => OAuthServerExchange; readonly rules: ClaimRules }[];
   /** A keyed digest of the password that has fitted a SCRAM credential. It goes when the credential is changed or removed. */
   readonly #fitted = new WeakMap<object, Uint8Array>();
-  readonly #key: Uint8Array;
+  readonly #key = new Uint8Array(24);
 
   constructor({ listeners, http }: NodeConfig, tools: ServerTools) {
     const offered = listeners.flatMap(({ sasl }) => sasl?.mechanisms ?? []);
     const named = (wanted: string): typeof offered => offered.filter(({ name }) => name === wanted);
     this.#tools = tools;
-    this.#key = newSalt(tools.entropy);
+    tools.entropy.fill(this.#key);
     this.#plain = named('PLAIN').map((config) => plainServer(config, tools));
     // Where no listener has SASL, SCRAM users are how an administrator gives out passwords for HTTP.
     this.#scram = SCRAM_MECHANISMS.filter(({ name }) => offered.length === 0 || named(name).length > 0).map(

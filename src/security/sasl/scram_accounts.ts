@@ -2,7 +2,7 @@ import { encodeBase64 } from '../../base/base64.ts';
 import { NODE_PRINCIPAL } from '../../config/secure_config.ts';
 import type { DelegationTokenRecord } from '../../protocol/schema/metadata/delegation_token_record.ts';
 import { tokenExpiresWallMs, tokenHmac } from '../delegation_token.ts';
-import { newSalt, SALT_BYTES, scramKeys, type ScramMechanism } from '../scram_credential.ts';
+import { isTextSalt, newSalt, SALT_BYTES, scramKeys, textSalt, type ScramMechanism } from '../scram_credential.ts';
 import type { Identity } from './mechanism.ts';
 import type { ServerTools } from './tools.ts';
 
@@ -100,8 +100,7 @@ export class ScramAccounts {
     const model = this.#tools.users()?.scram.first(this.#mechanism.type);
     const key = digests.hash('sha512', model?.serverKey ?? NO_KEY);
     const bytes = digests.hmac('sha512', key, kernels.encodeText(name)).slice(0, model?.salt.length ?? SALT_BYTES);
-    const isText = model?.salt.every((byte) => BASE_36.includes(String.fromCharCode(byte))) ?? false;
-    const salt = isText ? bytes.map((byte) => BASE_36.charCodeAt(byte % BASE_36.length)) : bytes;
+    const salt = !model || isTextSalt(model.salt) ? textSalt(bytes) : bytes;
     return { salt, iterations: model?.iterations ?? this.#mechanism.iterationsMin, storedKey: key, serverKey: key };
   }
 
@@ -118,6 +117,4 @@ const NOT_LOADED = 'the users are not loaded yet, so this node accepts only the 
 const NO_USERS =
   'the cluster has no SCRAM user; create one with millrace user create on a listener without SCRAM, or ' +
   'for a new cluster with millrace format --add-scram';
-/** Kafka's tools write salts in these characters. */
-const BASE_36 = '0123456789abcdefghijklmnopqrstuvwxyz';
 const NO_KEY = new Uint8Array(0);

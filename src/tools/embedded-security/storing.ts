@@ -2,7 +2,7 @@ import type { Link } from '../../client/link.ts';
 import type { PeerApi } from '../../client/peer_request.ts';
 import { addressText, type Address } from '../../config/address.ts';
 import { createDigests } from '../../platform/digests.ts';
-import { lateCrypto } from '../../platform/late_modules.ts';
+import { createEntropy } from '../../platform/entropy.ts';
 import { ErrorCode, errorName } from '../../protocol/errors.ts';
 import { createAclsRequest, createAclsResponse } from '../../protocol/schema/30_create_acls.ts';
 import {
@@ -14,7 +14,7 @@ import {
   alterUserScramCredentialsResponse,
 } from '../../protocol/schema/51_alter_user_scram_credentials.ts';
 import type { Decoded, Encodable, Fields, Message } from '../../protocol/schema_language.ts';
-import { SALT_BYTES, saltPassword, SCRAM_MECHANISMS, type ScramMechanism } from '../../security/scram_credential.ts';
+import { newSalt, saltPassword, SCRAM_MECHANISMS, type ScramMechanism } from '../../security/scram_credential.ts';
 import { Connection } from '../common/connection.ts';
 import { NoResponse } from '../common/no_response.ts';
 import { waitFor } from '../local-cluster/cluster_questions.ts';
@@ -74,7 +74,7 @@ async function iterationsAt(ask: Ask, { type }: ScramMechanism): Promise<number 
 }
 
 function upsertionOf(name: string, password: string, mechanism: ScramMechanism, iterations: number) {
-  const salt = lateCrypto().randomBytes(SALT_BYTES);
+  const salt = newSalt(createEntropy());
   const { saltedPassword } = saltPassword(createDigests(), mechanism, Buffer.from(password), salt, iterations);
   return { name, mechanism: mechanism.type, iterations, salt, saltedPassword };
 }
