@@ -49,4 +49,5 @@ export function withoutSecurityOptions(text: string): string {
 const WORD = /(?:"[^"]*"|'[^']*'|\S)+/g;
 const OPTION_FILE = /^["']?(?:@|-XX:VMOptionsFile=)/;
 const PROPERTY_NAME = /(?<=(?:^|[\s"'])-D["']?)[\w.]+(?=["']?=\S)/g;
-const OPTION = /-D["']?java\.security\.(auth\.login\.config|krb5\.conf|krb5\.realm)["']?==?["']?([^\s"']+)/g;
+const OPTION =
+  /(?<=(?:^|\s)["']{0,2})-D["']?java\.security\.(auth\.login\.config|krb5\.conf|krb5\.realm)["']?==?["']?([^\s"']+)/g;

@@ -30,6 +30,7 @@ test('KAFKA_OPTS names the file in each form that Java takes', () => {
     );
   }
   assert.equal(jaasFileOf({ KAFKA_OPTS: '-Xmx1g' }, source), null);
+  assert.equal(jaasFileOf({ KAFKA_OPTS: '-Dchild=-Djava.security.auth.login.config=f' }, source), null);
   const sections = jaasFileOf({ KAFKA_OPTS: '-Djava.security.auth.login.config=f' }, source)!.read();
   assert.ok(!(sections instanceof InvalidValue));
   assert.deepEqual(
