@@ -247,5 +247,5 @@ const LEADER_EPOCH_FROM = 4;
 const OFFSET_NOT_AVAILABLE_FROM = 5;
 /** `replicaId` of a consumer. */
 const CONSUMER = -1;
-/** The largest number below 2^63, which would be sent as a negative time. */
+/** The largest number below 2^63. A larger one would be sent as a negative time. */
 const TIMESTAMP_MAX = 2 ** 63 - 1024;
