@@ -15,6 +15,8 @@ export interface ShardProgramBoot {
   /** Limits the disk calls of all threads together. */
   readonly poolBudget: PoolBudgetMemory;
   readonly kerberosBudgets: KerberosBudgets;
+  /** Limits the reads of files with OAuth keys and tokens. */
+  readonly oauthFileBudget: PoolBudgetMemory;
 }
 
 /** The data that a background thread gets at its start. */

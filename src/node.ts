@@ -17,7 +17,7 @@ import { holdDirectories } from './platform/held_directories.ts';
 import { createClock } from './platform/clock.ts';
 import { createDigests } from './platform/digests.ts';
 import { createDisk } from './platform/disk/disk.ts';
-import { allocatePoolBudget } from './platform/disk/pool_budget.ts';
+import { allocatePartOfPool, allocatePoolBudget } from './platform/disk/pool_budget.ts';
 import { createEntropy } from './platform/entropy.ts';
 import { endProofs, endProofsAtExit, FastPaths, newFastPathState, type FastPathState } from './platform/fast_paths.ts';
 import { offersForeignFunctions } from './platform/foreign_functions.ts';
@@ -139,7 +139,8 @@ async function startControl(
     release();
     return taken;
   }
-  const budgets = { poolBudget, kerberosBudgets: allocateKerberosBudgets(poolThreads) };
+  const oauthFileBudget = allocatePartOfPool(poolThreads / 8);
+  const budgets = { poolBudget, oauthFileBudget, kerberosBudgets: allocateKerberosBudgets(poolThreads) };
   const ports: ControlPorts = {
     clock: createClock(),
     digests: createDigests(),

@@ -28,7 +28,7 @@ const socketPaths = await proveSocketPaths(fastPaths);
 const foreignFunctions = proveForeignFunctions(fastPaths);
 
 const { threads, boot, takeMemory } = await enterShardThread();
-const { shard, poolBudget, kerberosBudgets } = boot as ShardProgramBoot;
+const { shard, poolBudget, kerberosBudgets, oauthFileBudget } = boot as ShardProgramBoot;
 shareKerberosBudgets(kerberosBudgets);
 const countSystemCall = systemCallCounter(shard.shared, shard.thread);
 const kernels = createKernels(fastPaths);
@@ -54,7 +54,7 @@ new Shard(
     kernels,
     codecs: createCodecs(fastPaths, log),
     patterns,
-    oauth: createOAuth(),
+    oauth: createOAuth(oauthFileBudget),
     kerberos,
     log,
     mailbox,

@@ -4,6 +4,7 @@ import { closeSync, mkdtempDisposableSync, openSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { allocatePartOfPool, PoolBudget } from '../../src/platform/disk/pool_budget.ts';
 import { createOAuth } from '../../src/platform/oauth/oauth.ts';
 import { OAuthFailure, type OAuth } from '../../src/port/oauth.ts';
 import { Issuer } from '../security/sasl/oauth/issuer.ts';
@@ -74,4 +75,16 @@ test('a request for keys accepts their own media type, as Kubernetes demands', a
   const request = { url: issuer.url, tls: null, timeoutMs: 60_000 };
   const fetched = await new Promise((resolve) => createOAuth().fetch(request, resolve));
   assert.deepEqual(fetched, { status: 200, text: 'application/json, application/jwk-set+json' });
+});
+
+test('a file is not read while other shards use up the budget', async () => {
+  const memory = allocatePartOfPool(1);
+  const others = new PoolBudget(memory);
+  const read = (timeoutMs: number) =>
+    new Promise((resolve) => createOAuth(memory).fetch({ url: import.meta.url, tls: null, timeoutMs }, resolve));
+  others.take(others.elsewhere, false, () => {});
+  const blocked = await read(100);
+  others.giveBack(others.elsewhere, false);
+  assert.deepEqual(blocked, new OAuthFailure('it took longer than 100 ms'));
+  assert.partialDeepStrictEqual(await read(60_000), { status: 200 });
 });

@@ -4,6 +4,7 @@ import { connect, type Socket } from 'node:net';
 import { assert } from '../../base/assert.ts';
 import type { DocumentRequest, FetchedDocument } from '../../port/oauth.ts';
 import type { TlsSettings } from '../../port/tls.ts';
+import type { PoolBudget } from '../disk/pool_budget.ts';
 import { TlsContext } from '../tls/context.ts';
 import { stampOf } from '../tls/stores.ts';
 
@@ -17,8 +18,12 @@ export function checkDocument(request: DocumentRequest): void {
   else if (request.tls !== null) contextOf(request.tls);
 }
 
-/** The outcomes of the reads that the system has not ended yet, by their paths. */
-export type FileReads = Map<string, Promise<string>>;
+export interface FileReads {
+  /** The outcomes of the reads that the system has not ended yet, by their paths. */
+  readonly open: Map<string, Promise<string>>;
+  /** Limits the reads of all shards together, because a node can have more shards than libuv's pool has threads. */
+  readonly budget: PoolBudget | undefined;
+}
 
 /** Reads a file, or makes one request on a connection of its own. */
 export async function fetchDocument(
@@ -33,7 +38,7 @@ export async function fetchDocument(
   try {
     const path = pathOf(request.url);
     if (path !== null) {
-      return { status: 200, text: await (reads.get(path) ?? beginRead(path, signal, reads, explained)) };
+      return { status: 200, text: await (reads.open.get(path) ?? beginRead(path, signal, reads, explained)) };
     }
     const response = await send(request, signal);
     return { status: response.statusCode ?? 0, text: await textOf(response) };
@@ -54,16 +59,25 @@ function beginRead(
 ): Promise<string> {
   signal.throwIfAborted();
   const { promise, resolve, reject } = Promise.withResolvers<string>();
-  const reading = textOf(createReadStream(path));
+  const reading = readFile(path, reads.budget);
   const giveUp = (): void => reject(explained(signal.reason));
   const forget = (): void => {
     signal.removeEventListener('abort', giveUp);
-    reads.delete(path);
+    reads.open.delete(path);
   };
   signal.addEventListener('abort', giveUp);
-  reads.set(path, promise);
+  reads.open.set(path, promise);
   void reading.finally(forget).then(resolve, reject);
   return promise;
+}
+
+async function readFile(path: string, budget: PoolBudget | undefined): Promise<string> {
+  if (budget) await new Promise<void>((start) => budget.take(budget.elsewhere, false, start));
+  try {
+    return await textOf(createReadStream(path));
+  } finally {
+    budget?.giveBack(budget.elsewhere, false);
+  }
 }
 
 /** Returns one line. The error of a host with several addresses has only a code. */

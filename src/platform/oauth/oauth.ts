@@ -10,13 +10,14 @@ import {
 } from '../../port/oauth.ts';
 import { lateCrypto } from '../late_modules.ts';
 import { withLines } from '../tls/pem.ts';
+import { PoolBudget, type PoolBudgetMemory } from '../disk/pool_budget.ts';
 import { checkDocument, fetchDocument, reasonOf, type FileReads } from './documents.ts';
 
 /** Signs and verifies with the package `jose`, which is loaded on first use. It computes in libuv's thread pool. */
-export function createOAuth(): OAuth {
+export function createOAuth(fileBudget?: PoolBudgetMemory): OAuth {
   // Each fetch has its own signal. On Node 24.0, a shared one would grow with each call of `AbortSignal.any`.
   const fetches = new Set<AbortController>();
-  const reads: FileReads = new Map();
+  const reads: FileReads = { open: new Map(), budget: fileBudget && new PoolBudget(fileBudget) };
   let isClosed = false;
   const cleanups: (() => void)[] = [];
   return {
