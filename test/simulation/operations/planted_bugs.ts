@@ -13,7 +13,7 @@ const bug = bugIn('operations');
 
 /** Mistakes that only show when a machine comes back with less than it had, or not at all. */
 export const operationsBugs: readonly PlantedBug[] = [
-  bug('logs-not-compared', 4, 'the last leader is elected, however short its log is', /I1 a log without/, () =>
+  bug('logs-not-compared', 25, 'the last leader is elected, however short its log is', /I1 a log without/, () =>
     replaceMethod(
       LogSurvey.prototype,
       'logOf',

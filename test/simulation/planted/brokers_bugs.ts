@@ -22,7 +22,7 @@ export const brokersBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  brokersBug('sessions-end-with-election', 9, 'a new controller takes all brokers for silent', /I18/, () =>
+  brokersBug('sessions-end-with-election', 0, 'a new controller takes all brokers for silent', /I18/, () =>
     replaceMethod(
       BrokerSessions.prototype,
       'restart',
@@ -46,7 +46,7 @@ export const brokersBugs: readonly PlantedBug[] = [
     ];
     return () => restore.forEach((undo) => undo());
   }),
-  brokersBug('broker-epoch-zero', 0, 'each process of a broker gets the epoch 0', /I5/, () =>
+  brokersBug('broker-epoch-zero', 1, 'each process of a broker gets the epoch 0', /I5/, () =>
     replaceMethod(
       Registration.prototype,
       'registerBroker',

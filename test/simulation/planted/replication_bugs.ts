@@ -125,7 +125,7 @@ export const replicationBugs: readonly PlantedBug[] = [
   replicationBug('truncation-skipped', 2, 'a follower keeps records that its leader does not have', /I3|I17/, () =>
     replaceMethod(FollowerPartition.prototype, 'truncateTo', () => () => {}),
   ),
-  replicationBug('truncated-to-the-start', 47, 'a follower removes committed records too when it truncates', DATA, () =>
+  replicationBug('truncated-to-the-start', 19, 'a follower removes committed records too when it truncates', DATA, () =>
     replaceMethod(
       FollowerPartition.prototype,
       'truncateTo',
@@ -135,10 +135,10 @@ export const replicationBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  replicationBug('answers-about-isr-ignored', 14, 'a refused proposal of an ISR is never repeated', /I17/, () =>
+  replicationBug('answers-about-isr-ignored', 2, 'a refused proposal of an ISR is never repeated', /I17/, () =>
     replaceMethod(Followers.prototype, 'answered', () => () => {}),
   ),
-  replicationBug('unclean-elections', 15, 'any replica can be elected, although the topic forbids it', DATA, () =>
+  replicationBug('unclean-elections', 9, 'any replica can be elected, although the topic forbids it', DATA, () =>
     replaceMethod(
       ImageView.prototype,
       'topicConfig',
@@ -160,7 +160,7 @@ export const replicationBugs: readonly PlantedBug[] = [
   ),
   replicationBug(
     'removed-before-decided',
-    6,
+    3,
     'a slow follower counts no more before the controller has removed it',
     DATA,
     () => ignoreFollowers(({ caughtUpMs }, _all, host) => host.nowMs() - caughtUpMs > host.lagMsMax),
@@ -171,7 +171,7 @@ export const replicationBugs: readonly PlantedBug[] = [
   replicationBug('min-insync-ignored', 3, 'acks=all needs no more than the leader', DATA, () =>
     replaceGetter(Followers.prototype, 'isUnderMin', () => () => false),
   ),
-  replicationBug('every-stop-is-clean', 22, 'a power cut is taken for a clean stop', DATA, () =>
+  replicationBug('every-stop-is-clean', 18, 'a power cut is taken for a clean stop', DATA, () =>
     replaceMethod(
       Registration.prototype,
       'registerBroker',
@@ -224,7 +224,7 @@ export const replicationBugs: readonly PlantedBug[] = [
   ),
   replicationBug(
     'truncated-to-the-watermark',
-    1,
+    5,
     'a new follower removes what it does not know to be committed',
     DATA,
     () =>

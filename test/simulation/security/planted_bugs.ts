@@ -14,7 +14,7 @@ const bug = bugIn('security');
 export const securityBugs: readonly PlantedBug[] = [
   bug(
     'removed-acl-remembered',
-    5,
+    0,
     'decisions are remembered although an ACL was removed',
     /forbidden request|allowed request/,
     () =>
@@ -31,7 +31,7 @@ export const securityBugs: readonly PlantedBug[] = [
   ),
   bug(
     'snapshot-keeps-acls',
-    12,
+    8,
     'a snapshot from the leader adds ACLs, but removes none',
     /applied metadata differs/,
     () =>

@@ -19,7 +19,7 @@ const HANGS = /^I7 a transaction hangs/;
 const COPY = /^I7 the copy/;
 
 export const transactionBugs: readonly PlantedBug[] = [
-  bug('commit-answered-early', 33, 'EndTxn is answered before its record is committed', ATOMICITY, () =>
+  bug('commit-answered-early', 156, 'EndTxn is answered before its record is committed', ATOMICITY, () =>
     replaceMethod(
       OpenTransactions.prototype,
       'write',
