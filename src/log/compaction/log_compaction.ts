@@ -4,7 +4,7 @@ import type { Codecs } from '../../port/codecs.ts';
 import type { Disk } from '../../port/disk.ts';
 import { DiskError } from '../../port/disk.ts';
 import type { Kernels } from '../../port/kernels.ts';
-import { batchIsLegacy } from '../batch_header.ts';
+import { batchIsLegacy, batchLastOffset } from '../batch_header.ts';
 import { UNPACKED_BYTES_MAX } from '../decompressor.ts';
 import { LogFailure } from '../log_failure.ts';
 import type { LogFailureFacts } from '../log_failure.ts';
@@ -127,6 +127,8 @@ class CompactionRun {
   deletionsKept = 0;
   /** Size of the new segments. */
   #changedBytes = 0;
+  /** Offset after the batches that were filtered so far. */
+  #filteredTo: number;
   readonly #compaction: LogCompaction;
   readonly #ports: CompactionPorts;
   readonly #pace: IoPace;
@@ -138,6 +140,7 @@ class CompactionRun {
     this.#compaction = compaction;
     this.#ports = ports;
     this.cleanedTo = compaction.firstDirtyOffset;
+    this.#filteredTo = Math.min(compaction.logStartOffset, compaction.segments[0]?.baseOffset ?? 0);
     this.#pace = new IoPace(clock, compaction.bytesPerSecondMax, pause);
     this.#reader = this.#newReader();
     this.#legacy = new LegacyFilter(kernels, codecs);
@@ -291,6 +294,7 @@ class CompactionRun {
       const { bytes, view, at, size } = reader;
       const isLegacy = batchIsLegacy(view, at);
       const fate = isLegacy ? this.#filterLegacy(choice) : filter.filter(bytes, view, at);
+      this.#filteredTo = batchLastOffset(view, at) + 1;
       if (fate === 'same') failure = cleaned.add(bytes, view, at, at + size);
       else isChanged = true;
       if (fate === 'changed') {
@@ -306,9 +310,14 @@ class CompactionRun {
 
   #filterLegacy(choice: RecordChoice): BatchFate {
     const { bytes, view, at } = this.#reader;
-    return this.#legacy.filter(bytes, view, at, (message) =>
-      choice.stays(message.bytes, message.keyStart, message.keyEnd, message.offset, false),
-    );
+    return this.#legacy.filter(bytes, view, at, (message) => {
+      // A follower stores a compressed message whole, even if it has fetched from the middle. Its first messages are then
+      // deleted or already in the log. Unpacked, they would make the offsets go back.
+      if (message.offset < this.#filteredTo) return false;
+      // These formats have no empty batch that could lead readers and followers to the end of the log.
+      if (message.offset + 1 === choice.lastSegmentEnd) return true;
+      return choice.stays(message.bytes, message.keyStart, message.keyEnd, message.offset, false);
+    });
   }
 }
 
