@@ -100,6 +100,8 @@ export class LogComparisons {
     // While this process was paused, absent brokers could not register. That time does not count against them.
     const gapMs = nowMs - this.#tickMs;
     if (gapMs > TICK_GAP_MS_MAX) for (const comparison of this.#comparisons.values()) comparison.waitEndMs += gapMs;
+    // Nor could it ask the living ones, or read their answers.
+    if (gapMs > TICK_INTERVAL_MS) this.#survey.extendWaits(gapMs - TICK_INTERVAL_MS);
     this.#tickMs = nowMs;
     if (this.#leaderless > 0 && this.#haveBrokersChanged()) this.#pauseMs = PAUSE_MS_MIN;
     if (nowMs < this.nextMs) return;
@@ -255,6 +257,8 @@ function keyOf({ topicId, partition }: PartitionOfTopic): string {
   return `${topicId}:${partition}`;
 }
 
+/** An idle thread calls `tick` this often. */
+const TICK_INTERVAL_MS = 1000;
 /** A busy thread is late by less than this. */
 const TICK_GAP_MS_MAX = 3000;
 const PAUSE_MS_MIN = 20;

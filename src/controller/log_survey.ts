@@ -77,6 +77,11 @@ export class LogSurvey {
     }
   }
 
+  /** Gives the brokers that owe a response more time. */
+  extendWaits(byMs: number): void {
+    for (const respondent of this.#respondents.values()) respondent.unansweredSinceMs += byMs;
+  }
+
   /** Forgets which brokers have not answered. The next time they get a new chance. */
   clear(): void {
     this.#respondents.clear();

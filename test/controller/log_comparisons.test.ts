@@ -584,6 +584,24 @@ test('the time for which the controller was paused does not count against an abs
   equal(cluster.leader, 1);
 });
 
+test('a pause of the controller does not use up the time that a broker has to answer', () => {
+  const cluster = new Outage(1);
+  cluster.killInTurn(1, 2, 3);
+  cluster.restart(1, { endOffset: 50 });
+  cluster.restart(2);
+  cluster.changeController();
+  const { controller } = cluster;
+  controller.write(UNCLEAN);
+  controller.brokerLogs.of.set(2, 'failed');
+  controller.comparisons.lookAgain();
+  controller.comparisons.tick(cluster.nowMs);
+  controller.brokerLogs.answer();
+  controller.brokerLogs.of.delete(2);
+  cluster.nowMs += 1500;
+  cluster.wait(2);
+  equal(cluster.leader, 2);
+});
+
 test('a partition without a leader keeps its eligible replicas when min.insync.replicas changes', () => {
   const cluster = new Outage(1, setting('t', 'min.insync.replicas', '2'));
   cluster.killInTurn(1, 2, 3);
