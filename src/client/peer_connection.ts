@@ -145,7 +145,6 @@ export class PeerConnection implements SocketEvents {
     this.#isAccepted = true;
     this.#phase = 'greeting';
     this.#endStep();
-    for (const pending of this.#waiting) if ('opened' in pending) pending.connected?.();
     this.#write(this.#greeting(), GREETING_VERSIONS[this.#options.role]);
   }
 
@@ -160,7 +159,7 @@ export class PeerConnection implements SocketEvents {
     const why = 'the node has sent a response that is too short or too long';
     // Before the greeting is answered, the bytes may come from a server of another protocol.
     if (this.#versions !== null) this.end({ failure: 'refused', why, cause: 'wrong-length' });
-    else if (this.#frames.isTlsAlert) this.#giveUp('the listener expects TLS', 'tls-alert');
+    else if (this.#frames.isTlsAlert) this.#giveUp('the listener expects TLS', { cause: 'tls-alert' });
     else this.end({ failure: 'refused', why });
   }
 
@@ -200,10 +199,10 @@ export class PeerConnection implements SocketEvents {
   }
 
   /** Ends a connection that cannot be secured. */
-  #giveUp(why: string, cause: 'unsecured' | 'tls-alert' = 'unsecured'): void {
+  #giveUp(why: string, details: Pick<PeerFailure, 'cause' | 'awaitedCredentials'> = {}): void {
     if (this.#phase === 'over') return;
     this.#options.link.tried?.(this.#options.endpoint, why);
-    this.end({ failure: 'refused', why, cause });
+    this.end({ failure: 'refused', why, cause: 'unsecured', ...details });
   }
 
   #deadlineMs(): number {
@@ -265,13 +264,15 @@ export class PeerConnection implements SocketEvents {
     const channel: LoginChannel = {
       ask: (api, body, answered) => {
         askedMs = clock.monotonicMs();
+        // The wait for an issuer or a KDC is a step of its own.
+        if (this.#openedMs === Infinity) this.#endStep();
         this.#askFirst(api, body, answered);
       },
       succeeded: (lifetimeMs) => {
         this.#renewalMs = askedMs + USED_LIFETIME * lifetimeMs;
         this.#loggedIn();
       },
-      failed: (why) => this.#giveUp(why),
+      failed: (why, lacksCredentials) => this.#giveUp(why, lacksCredentials ? { awaitedCredentials: true } : {}),
     };
     this.#phase = 'logging-in';
     this.#login = new SaslLogin(login, endpoint.host, channel);

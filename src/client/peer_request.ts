@@ -60,7 +60,7 @@ export interface PeerFailure {
     | 'wrong-length'
     | 'malformed'
     | 'no-memory';
-  /** True if the time ran out while the login waited for its own mechanism, and not for the other node. */
+  /** True if the other node answers, but the login got no token or ticket to show it, or none in time. */
   readonly awaitedCredentials?: true;
   /** True if the node has closed the connection between TLS and its first response. In TLS 1.3, a refused certificate looks so. */
   readonly closedAfterHandshake?: true;
@@ -90,8 +90,6 @@ export interface PendingRequest {
 export interface PendingOpening {
   /** Monotonic time. */
   deadlineMs: number;
-  /** The server has accepted the connection. */
-  connected?(): void;
   opened(versions: ServedVersions): void;
   fail(failure: PeerFailure): void;
 }

@@ -17,7 +17,8 @@ export interface LoginChannel {
   ): void;
   /** @param lifetimeMs for how long the server accepts requests; Infinity if it has set no limit */
   succeeded(lifetimeMs: number): void;
-  failed(why: string): void;
+  /** @param lacksCredentials whether the mechanism could not make its first token, as when the issuer or KDC is away */
+  failed(why: string, lacksCredentials: boolean): void;
 }
 
 /**
@@ -44,7 +45,7 @@ export class SaslLogin {
       if (isRenewal && errorCode === ErrorCode.ILLEGAL_SASL_STATE) return this.#fail(TOO_SOON);
       if (errorCode !== ErrorCode.NONE) return this.#fail(handshakeProblem(errorCode, mechanisms));
       this.#exchange = this.#login.begin(this.#host);
-      this.#exchange.step(null, this.#stepped);
+      this.#exchange.step(null, (step) => this.#stepped(step, true));
     });
   }
 
@@ -54,9 +55,9 @@ export class SaslLogin {
     this.#exchange = null;
   }
 
-  readonly #stepped = (step: ClientStep): void => {
+  readonly #stepped = (step: ClientStep, isFirst = false): void => {
     if (this.#exchange === null) return;
-    if (step.kind === 'failure') return this.#fail(step.why);
+    if (step.kind === 'failure') return this.#fail(step.why, isFirst);
     if (step.kind === 'send') return this.#send(step.token);
     this.close();
     this.#channel.succeeded(this.#lifetimeMs);
@@ -77,9 +78,9 @@ export class SaslLogin {
     );
   }
 
-  #fail(why: string): void {
+  #fail(why: string, lacksCredentials = false): void {
     this.close();
-    this.#channel.failed(`the login with ${this.#login.mechanism} has failed: ${why}`);
+    this.#channel.failed(`the login with ${this.#login.mechanism} has failed: ${why}`, lacksCredentials);
   }
 }
 

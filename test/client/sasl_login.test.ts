@@ -22,14 +22,24 @@ import { FakeNode, type OtherApi } from './fake_node.ts';
 interface Script {
   readonly handshake?: Encodable<typeof saslHandshakeResponse>;
   readonly authenticate?: Partial<Encodable<typeof saslAuthenticateResponse>>;
-  /** What the mechanism makes of the server's token. It takes 10 ms for each step, or for ever. */
+  /** What the mechanism makes of the server's token. It takes `stepMs` for each step, or for ever. */
   readonly verdict?: ClientStep | 'hangs';
+  readonly first?: ClientStep;
+  readonly stepMs?: number;
   readonly tls?: Link['tls'];
   readonly actsAs?: Link['actsAs'];
 }
 
 /** A client with a mechanism of one round, and a server that notes what it receives. */
-function sceneOf({ handshake, authenticate, verdict = { kind: 'success' }, tls = null, actsAs }: Script = {}) {
+function sceneOf({
+  handshake,
+  authenticate,
+  verdict = { kind: 'success' },
+  first,
+  stepMs = 10,
+  tls = null,
+  actsAs,
+}: Script = {}) {
   const world = new World(1);
   const internet = new Internet(world);
   const thread = new SimThread(world, 'client');
@@ -76,7 +86,7 @@ function sceneOf({ handshake, authenticate, verdict = { kind: 'success' }, tls =
         return {
           step: (challenge, done) => {
             if (verdict === 'hangs') return;
-            clock.schedule(10, () => done(challenge === null ? { kind: 'send', token } : verdict));
+            clock.schedule(stepMs, () => done(challenge === null ? (first ?? { kind: 'send', token }) : verdict));
           },
           close: () => void exchanges.closed++,
         };
@@ -104,7 +114,7 @@ function sceneOf({ handshake, authenticate, verdict = { kind: 'success' }, tls =
     assert.equal(outcomes[0], outcomes[1]);
     return outcomes[0]!;
   };
-  return { world, node, received, tried, exchanges, ask, serving };
+  return { world, node, received, tried, exchanges, ask, serving, peers };
 }
 
 const FETCH = { request: fetchRequest, response: fetchResponse };
@@ -169,6 +179,25 @@ test('a mechanism that hangs lets the requests time out, and is closed', () => {
   const { ask, exchanges } = sceneOf({ verdict: 'hangs' });
   assert.match(ask(), /^the login was still waiting for its OAuth issuer/);
   assert.deepEqual(exchanges, { begun: 1, closed: 1 });
+});
+
+test('a mechanism that gets no credentials is told apart from a login that is refused', () => {
+  const failure = { kind: 'failure', why: 'no' } as const;
+  const flags: unknown[] = [];
+  for (const script of [{ first: failure }, { verdict: failure }]) {
+    const { world, peers } = sceneOf(script);
+    peers.open(1, (outcome) => flags.push('failure' in outcome && outcome.awaitedCredentials));
+    world.runFor(2000);
+  }
+  assert.deepEqual(flags, [true, undefined]);
+});
+
+test('a slow issuer leaves the server its whole time', () => {
+  const { world, node, peers } = sceneOf({ stepMs: 800 });
+  node.behaviour.others = new Map(node.behaviour.others).set(36, { minVersion: 0, maxVersion: 1, received: () => {} });
+  peers.open(1, () => {});
+  world.runFor(1600);
+  assert.ok(peers.hasConnection(1));
 });
 
 test('a server that hangs in a login is not taken for a mechanism that hangs', () => {

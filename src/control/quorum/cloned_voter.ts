@@ -29,8 +29,16 @@ export class VoterProcesses {
   /**
    * Asks which process is node `nodeId` at an address. `found` gets the random id of that process, or null if there is
    * none, if it is silent for `waitMs`, or if it is Apache Kafka, which does not know the question.
+   *
+   * With `awaitsCredentials`, the question is repeated while somebody answers there, but this node has no token or ticket.
    */
-  identify(nodeId: number, address: Address, waitMs: number, found: (instanceId: Uuid | null) => void): void {
+  identify(
+    nodeId: number,
+    address: Address,
+    waitMs: number,
+    found: (instanceId: Uuid | null) => void,
+    { awaitsCredentials = false } = {},
+  ): void {
     const peers = this.#peers;
     const clusterId = this.#clusterId;
     const peer = FIRST_PEER_ID + (this.#nextPeer++ % PEERS);
@@ -43,6 +51,9 @@ export class VoterProcesses {
       (outcome) => {
         timer.cancel();
         peers.abandon(peer, 'the connection is not needed any more');
+        if (awaitsCredentials && 'failure' in outcome && outcome.awaitedCredentials) {
+          return this.identify(nodeId, address, waitMs, found, { awaitsCredentials });
+        }
         const response = 'response' in outcome ? outcome.response : null;
         found(response?.nodeId === nodeId && response.clusterId === clusterId ? response.instanceId : null);
       },

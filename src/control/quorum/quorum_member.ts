@@ -215,10 +215,12 @@ export class QuorumMember implements QuorumRequests {
     const known = this.hasOtherVoters ? knownAddress(config, this.files, this.self) : null;
     if (known === null) return;
     const release = this.driver.hold();
-    new VoterProcesses(this.peers, ports.clock, clusterId).identify(this.self.id, known, COPY_CHECK_MS, (found) => {
+    const identified = (found: string | null): void => {
       if (found === null || found === incarnationId) release();
       else events.excluded(copyMessage(this.self.id, known));
-    });
+    };
+    const processes = new VoterProcesses(this.peers, ports.clock, clusterId);
+    processes.identify(this.self.id, known, COPY_CHECK_MS, identified, { awaitsCredentials: true });
   }
 
   /** This node, with its present addresses. */
