@@ -45,7 +45,10 @@ export class QuorumClient {
     return this.#refusing.has(nodeId);
   }
 
-  /** Returns the epoch in the node's last response: -1 if that request has failed, and null while none has ended. */
+  /**
+   * Returns the highest epoch that the node has named: -1 if all requests have failed, and null while none has ended.
+   * A request for which this node had no token or ticket does not count.
+   */
   epochOf(nodeId: number): number | null {
     return this.#epochs.get(nodeId) ?? null;
   }
@@ -55,9 +58,12 @@ export class QuorumClient {
     this.#send(to, group, request, (response) => {
       if (response.response === null) this.#problems.set(to, response.why);
       else this.#problems.delete(to);
-      this.#epochs.set(to, response.response?.epoch ?? -1);
       answered(response);
     });
+  }
+
+  #noteEpoch(nodeId: number, epoch: number): void {
+    this.#epochs.set(nodeId, Math.max(epoch, this.epochOf(nodeId) ?? -1));
   }
 
   #send(to: number, group: QuorumGroup, request: QuorumRequest, answered: (answer: QuorumOutcome) => void): void {
@@ -66,6 +72,7 @@ export class QuorumClient {
     const body = translation.writeRequest(request, group, this.#clusterId, this.#endpoints());
     this.#peers.send(to, api, body, (outcome) => {
       this.#refusing.delete(to);
+      if (!('awaitedCredentials' in outcome)) this.#noteEpoch(to, -1);
       if ('failure' in outcome) {
         if (isOfSecurity(outcome)) this.#refusing.add(to);
         return answered(answerOf(request, outcome));
@@ -80,6 +87,7 @@ export class QuorumClient {
         const why = errorCode === ErrorCode.NONE ? 'a response about another partition' : errorName(errorCode);
         return answered({ response: null, isUnreachable: false, why });
       }
+      this.#noteEpoch(to, response.epoch);
       const found = nodeEndpoints.find(({ nodeId }) => nodeId === response.leaderId);
       const leader = found === undefined ? null : { nodeId: found.nodeId, host: found.host, port: found.port };
       answered({ response, leader });

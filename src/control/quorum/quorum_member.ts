@@ -129,8 +129,7 @@ export class QuorumMember implements QuorumRequests {
     this.#movedVoters = new MovedVoters({
       ...search,
       self: files.self,
-      // The log shows the reason of the last failure, so the real one must stay.
-      disconnect: (node) => this.peers.abandon(node, this.#client.problemOf(node) ?? 'the connection is opened anew'),
+      disconnect: (node) => this.#disconnect(node),
       found: (nodeId, at) => this.learned({ nodeId, ...this.peers.addressOf(at)! }),
     });
     this.#nextCheckpointMs = clock.monotonicMs() + storage.recoveryPointCheckpointIntervalMs;
@@ -237,6 +236,13 @@ export class QuorumMember implements QuorumRequests {
   /** False on a broker, even if it was a controller before and still has its vote. */
   get #isController(): boolean {
     return this.#options.config.roles.includes('controller');
+  }
+
+  #disconnect(bootstrapNode: number): void {
+    // The first request gets its whole time, because a founder takes its failure for the absence of a cluster.
+    if (this.#client.epochOf(bootstrapNode) === null) return;
+    // The log shows the reason of the last failure, so the real one must stay.
+    this.peers.abandon(bootstrapNode, this.#client.problemOf(bootstrapNode) ?? 'the connection is opened anew');
   }
 
   /** Lets the first voter of a new cluster lead when nobody that it can ask knows of an older one. */

@@ -26,6 +26,7 @@ function ask(
   readonly answer: QuorumOutcome;
   readonly problem: string | null;
   readonly isRefused: boolean;
+  readonly epoch: number | null;
 } {
   let sent: Sent | undefined;
   let answer: QuorumOutcome | undefined;
@@ -47,7 +48,13 @@ function ask(
     isPreVote,
   };
   client.send(2, group, request, (given) => (answer = given));
-  return { sent: sent!, answer: answer!, problem: client.problemOf(2), isRefused: client.isRefusedBy(2) };
+  return {
+    sent: sent!,
+    answer: answer!,
+    problem: client.problemOf(2),
+    epoch: client.epochOf(2),
+    isRefused: client.isRefusedBy(2),
+  };
 }
 
 const partition = { partitionIndex: 0, errorCode: 0, leaderId: 3, leaderEpoch: 6, voteGranted: false };
@@ -89,6 +96,11 @@ test('a denial and a connection that cannot be secured are told apart from silen
   assert.equal(ask({ failure: 'unreachable', why: 'x', closedAfterHandshake: true }).isRefused, true);
   assert.equal(ask({ failure: 'timed-out', why: 'x', awaitedCredentials: true }).isRefused, true);
   assert.equal(ask({ failure: 'unreachable', why: 'x' }).isRefused, false);
+});
+
+test('a node that could not be asked for lack of a token does not count as one without an epoch', () => {
+  assert.equal(ask({ failure: 'timed-out', why: 'x' }).epoch, -1);
+  assert.equal(ask({ failure: 'timed-out', why: 'x', awaitedCredentials: true }).epoch, null);
 });
 
 test('the client remembers why a node does not answer', () => {

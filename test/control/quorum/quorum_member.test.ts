@@ -96,6 +96,20 @@ test('a formatted founder waits for a distant cluster while its connections are 
   controllers.until(() => lost.log.lines.some(({ message }) => /it has joined it instead/.test(message)));
 });
 
+test('the search for moved voters does not cut off the first question of a formatted founder', () => {
+  const controllers = new Controllers(1, 1, 1);
+  for (const node of controllers.nodes.all) node.start();
+  controllers.voters();
+  const lost = controllers.nodes.all.find((node) => !controllers.memberOf(node).leadership.isLeader)!;
+  controllers.nodes.replaceDisk(lost, true);
+  controllers.internet.options = { ...steadyNetwork, delayMs: [800, 800], segmentation: 'whole' };
+  lost.start();
+  for (let second = 0; second < 15; second++) {
+    controllers.wait(1000);
+    assert.ok(!controllers.memberOf(lost).leadership.isLeader);
+  }
+});
+
 test('the first controller of a new cluster leads, whether the others run or not', () => {
   for (let seed = 1; seed <= 20; seed++) {
     const controllers = new Controllers(seed, 1, 2);
