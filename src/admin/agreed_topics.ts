@@ -3,6 +3,7 @@ import type { MetadataResponse } from '../protocol/schema/03_metadata.ts';
 import { AdminError, orFailure } from './admin_error.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { existingTopics, hasId, type TopicMetadata } from './partitions.ts';
+import { untilSilent } from './witnesses.ts';
 
 /**
  * Like `existingTopics`, but waits while another broker has another id, more partitions or a newer leader for a topic. Metadata
@@ -69,7 +70,7 @@ function changeIn(other: TopicMetadata, own: TopicMetadata): string | null {
   return hasMoved ? 'a newer leader' : null;
 }
 
-/** Asks all brokers the same, if there are several. Leaves out those that fail or are slow. */
+/** Asks all brokers the same, if there are several. Leaves out those that fail or are silent. */
 export async function viewsOf<View>(
   cluster: ClusterClient,
   ask: (fork: ClusterClient, nodeId: number) => Promise<View>,
@@ -79,10 +80,8 @@ export async function viewsOf<View>(
   // A request to a hanging broker must not hold up the caller's connection.
   using fork = cluster.fork();
   const views = brokers.map(async ({ nodeId }) => {
-    const view = await orFailure(Promise.race([ask(fork, nodeId), fork.pause(WAIT_MS)]));
+    const view = await orFailure(Promise.race([ask(fork, nodeId), untilSilent(fork)]));
     return view === undefined || view instanceof AdminError ? [] : [{ nodeId, view }];
   });
   return (await Promise.all(views)).flat();
 }
-
-const WAIT_MS = 2000;

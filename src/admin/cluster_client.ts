@@ -68,6 +68,11 @@ export class ClusterClient implements Disposable {
     options.servers.forEach((server, index) => this.learn(FIRST_SERVER - index, server));
   }
 
+  /** Time since the opening of any connection last advanced. */
+  get sinceOpeningStepMs(): number {
+    return this.options.clock.monotonicMs() - this.#peers.openingStepMs;
+  }
+
   /** Returns a client with connections of its own. The caller disposes of it. */
   fork(): ClusterClient {
     const fork = new ClusterClient(this.options);

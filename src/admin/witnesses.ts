@@ -114,15 +114,18 @@ export class Witnesses {
       this.#silent.delete(broker.nodeId);
       lists.set(broker.nodeId, response.brokers);
     });
-    await Promise.race([
-      Promise.all(questions.filter((_, at) => awaited[at])),
-      orFailure(this.#cluster.pause(WAIT_MS)),
-    ]);
+    await Promise.race([Promise.all(questions.filter((_, at) => awaited[at])), orFailure(untilSilent(this.#cluster))]);
     return lists;
+  }
+}
+
+/** Waits until brokers that have not responded count as silent. TLS and a login take many round trips, so each restarts the wait. */
+export async function untilSilent(cluster: ClusterClient): Promise<void> {
+  for (let leftMs = SILENCE_MS; leftMs > 0; leftMs = SILENCE_MS - cluster.sinceOpeningStepMs) {
+    await cluster.pause(Math.ceil(leftMs));
   }
 }
 
 const SAMPLE_TOPICS = 20;
 const ROUND_MS = 3000;
-/** Enough for TLS and a login over a long distance. */
-const WAIT_MS = 2000;
+const SILENCE_MS = 2000;

@@ -28,6 +28,8 @@ export interface PeerConnectionOptions {
   readonly newMemory: (bytes: number) => Uint8Array;
   readonly endpoint: Endpoint;
   readonly link: Link;
+  /** A step of the opening has succeeded. */
+  readonly advanced?: () => void;
   /** The connection is secured, and takes requests. */
   readonly opened: () => void;
   /** These requests get no response. */
@@ -196,6 +198,7 @@ export class PeerConnection implements SocketEvents {
     this.#stepMs = nowMs;
     this.#setupLeftMs -= takenMs;
     for (const request of this.#waiting) request.deadlineMs += takenMs;
+    this.#options.advanced?.();
   }
 
   /** Ends a connection that cannot be secured. */

@@ -66,6 +66,8 @@ interface Node {
  */
 export class Peers {
   readonly traffic: PeerTraffic = { requests: 0, responses: 0, bytesSent: 0, bytesReceived: 0 };
+  /** Monotonic time at which the opening of any connection last advanced. */
+  openingStepMs = -Infinity;
   readonly #options: PeersOptions;
   readonly #nodes = new Map<number, Node>();
   /** Receives the bytes of all connections. */
@@ -241,6 +243,7 @@ export class Peers {
         newMemory: this.#options.newMemory ?? ((bytes) => new Uint8Array(bytes)),
         endpoint: node.endpoint,
         link: node.link,
+        advanced: () => void (this.openingStepMs = clock.monotonicMs()),
         opened: () => void (node.backoffMs = this.#options.retryBackoffMs),
         failed: (requests, failure) => this.#fail(requests, failure),
         ended: (failure) => {

@@ -2,6 +2,8 @@ import { deepEqual, rejects } from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
 import { test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import { viewsOf } from '../../src/admin/agreed_topics.ts';
 import { ClusterClient } from '../../src/admin/cluster_client.ts';
 import { PLAIN_LINK } from '../../src/client/link.ts';
 import { ApiKey } from '../../src/protocol/api_keys.ts';
@@ -61,4 +63,28 @@ test('after a server has failed, the broker at its address is tried last too', a
   await rejects(cluster.versionsOf(-2));
   context.mock.method(cluster, 'versionsOf', () => Promise.resolve({}));
   deepEqual(await cluster.anyBroker(), 2);
+});
+
+test('a comparison of brokers waits for a distant one, but not for a silent one', async (context) => {
+  const world = new World(1);
+  const internet = new Internet(world, { delayMs: [750, 750], segmentation: 'whole' });
+  const thread = new SimThread(world, 'all');
+  const clock = new SimClock(thread, new WallTime(world), 0);
+  void new FakeNode(new SimNetwork(internet.host('far'), thread), 9000, {
+    versions: { min: 4, max: 13 },
+    fetched() {},
+  });
+  const network = new SimNetwork(internet.host('here'), thread);
+  using cluster = new ClusterClient({ ...clusterOptionsOf(plainSettings([], 5000)), network, clock });
+  cluster.learn(1, { host: 'far', port: 9000 });
+  context.mock.method(cluster, 'metadata', () => Promise.resolve({ brokers: [{ nodeId: 1 }, { nodeId: 2 }] }));
+  let answering: number[] = [];
+  void viewsOf<unknown>(cluster, (fork, id) => (id === 1 ? fork.versionsOf(id) : new Promise(() => {}))).then(
+    (views) => (answering = views.map(({ nodeId }) => nodeId)),
+  );
+  for (let passedMs = 0; passedMs < 6000; passedMs += 100) {
+    world.runFor(100);
+    await setImmediate();
+  }
+  deepEqual(answering, [1]);
 });

@@ -67,3 +67,18 @@ test('a tunnel is left neither without a reason, nor for a cluster that only has
   deepEqual(await roundsOf('tunnel:1', [1, 2], { isFenced: true, strangers: [1] })(lists), ['b:2']);
   deepEqual(await roundsOf('b:1', [1, 2], { strangers: [2] })({ ...lists, 2: [2] }), []);
 });
+
+test('a round waits for brokers whose connections are still being opened', async () => {
+  const opened = Promise.withResolvers<void>();
+  let pauses = 0;
+  const cluster = {
+    options: { clock: { monotonicMs: () => 0 } },
+    sinceOpeningStepMs: 0,
+    learn() {},
+    nameOf: () => 'b:1',
+    pause: () => (++pauses < 3 ? turn() : new Promise(() => opened.resolve())),
+    metadataAt: () => opened.promise.then(() => ({ brokers: brokersOf([2]), topics: [{ topicId: 'ours' }] })),
+  };
+  const witnesses = new Witnesses(cluster as unknown as ClusterClient, SERVER, brokersOf([1, 2]));
+  deepEqual([...(await witnesses.currentBrokers())], ['b:2']);
+});
