@@ -229,3 +229,13 @@ test('an emptied controller of a stored cluster starts without its vote', limite
   await rejects(startCluster({ nodes: 3, dataDirectory }), /has not started/);
   match((await readdir(logOf(1))).join(), /millrace-rejoining/);
 });
+
+test('a directory that log.dirs would split is refused', async () => {
+  const parent = await mkdtemp(join(tmpdir(), 'millrace-comma-'));
+  try {
+    const dataDirectory = `${join(parent, 'a')},${join(parent, 'b')}`;
+    await rejects(startCluster({ dataDirectory }), /has a comma or begins with a space/);
+  } finally {
+    await rm(parent, { recursive: true });
+  }
+});

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, normalize } from 'node:path';
 import type { FormatMachine } from '../format/format_command.ts';
 import { loadConfig, type Surroundings } from '../common/start_options.ts';
 import { addressText } from '../../config/address.ts';
@@ -95,6 +95,7 @@ export class LocalCluster {
     if (options.port > 0 && lastPort > PORT_MAX) {
       throw new Error(`Port ${options.port} is too high for ${options.nodes} nodes, whose ports follow each other.`);
     }
+    checkPath(options.dataDirectory ?? tmpdir());
     // Releases everything in reverse order if the start fails.
     await using resources = new AsyncDisposableStack();
     const isTemporary = options.dataDirectory === null;
@@ -300,6 +301,14 @@ function checkHttpListeners(plans: readonly NodePlan[]): void {
   const shared = fixed.find((address, at) => fixed.indexOf(address) !== at);
   if (shared === undefined) return;
   throw new Error(`millrace.http.listener = ${shared} is set for several nodes. Port 0 gives each a free port.`);
+}
+
+/** `log.dirs` is a list whose items are trimmed, so the nodes would store their data outside such a directory. */
+function checkPath(directory: string): void {
+  if (!/^\s|,/.test(normalize(directory))) return;
+  throw new Error(
+    `The path "${directory}" has a comma or begins with a space, so log.dirs cannot name it. Choose another directory for the data.`,
+  );
 }
 
 /** The start files name the controllers, so a stored cluster keeps its number of nodes. */
