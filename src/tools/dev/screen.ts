@@ -40,7 +40,7 @@ export function changesBetween(before: ClusterView | null, now: ClusterView): re
   }
   if (now.controller === null && before?.controller !== null) lines.push('no node leads the metadata quorum');
   const led = leadersText(now);
-  if (led !== (before === null ? '' : leadersText(before))) lines.push(led);
+  if (led !== (before === null ? '' : leadersText(before))) lines.push(led || 'no partitions are left');
   return lines;
 }
 

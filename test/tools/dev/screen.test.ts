@@ -88,4 +88,6 @@ test('each change is one line', () => {
     '2 partitions have no leader',
   ]);
   equal(changesBetween(lost, lost).length, 0);
+  const emptied = { ...healthy, nodes: healthy.nodes.map((node) => ({ ...node, leads: 0 })) };
+  deepEqual(changesBetween(healthy, emptied), ['no partitions are left']);
 });
