@@ -181,6 +181,8 @@ class DevSession {
   }
 
   async #carryOut(command: DevCommand): Promise<void> {
+    // Input that arrives together with `quit` would disturb the clean stop.
+    if (this.#hasEnded) return;
     if (!('node' in command)) return command.kind === 'quit' ? this.#quit() : this.#text.print(this.#introduction);
     const node = this.#nodes[command.node - 1]!;
     try {

@@ -36,8 +36,9 @@ test('without a terminal, the command prints changes and reads commands', { time
   await line(/Unknown command 'kill 2'/);
   await line(/node 1 is running/);
   equal((await get(metrics)).status, 200);
-  child.stdin.write('quit\n');
+  child.stdin.write('quit\nhelp\n');
   await line(/stopping/);
+  deepEqual(await Array.fromAsync(output), []);
   equal((await exited)[0], 0);
   equal(existsSync(directory), false);
 });
