@@ -9,12 +9,15 @@ import { HttpError } from './responses.ts';
 import { within } from './time_limit.ts';
 
 type Host = ServerHost & { readonly node: ObservedNode };
-/** How a question has ended. It is `refused` if TLS, the login, an ACL or a connection limit has stopped it. */
+/**
+ * How a question has ended. It is `ailing` if the broker says that it is not well, and `refused` if TLS, the login, an ACL
+ * or a connection limit has stopped it.
+ */
 type Outcome = 'answered' | 'ailing' | 'refused' | 'silent';
 
 /**
  * Notices that the cluster goes on without this node. The node still knows deleted users and topics then, and would act for
- * them on all brokers. If the whole quorum is down, the API goes on, unless the other brokers refuse to be asked.
+ * them on all brokers. If the whole quorum is down, the API goes on, unless any other broker refuses to be asked.
  */
 export class Isolation {
   readonly #host: Host;
