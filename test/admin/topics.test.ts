@@ -7,13 +7,21 @@ import { createTopic } from '../../src/admin/topics.ts';
 import type { CreateTopicsRequest } from '../../src/protocol/schema/19_create_topics.ts';
 
 /** Broker 0 is Millrace, and each further one is Apache Kafka with this count, or fails to tell it. */
-async function sentTopic(topic: NewTopic, counts: (number | AdminError)[] = [], exists = false) {
+async function sentTopic(topic: NewTopic, counts: (number | AdminError | 'fenced')[] = [], exists = false) {
   let sent: CreateTopicsRequest['topics'] = [];
-  const brokers = [0, ...counts].map((_, brokerId) => ({ brokerId, nodeId: brokerId }));
+  const brokers = [0, ...counts].map((count, brokerId) => ({
+    brokerId,
+    nodeId: brokerId,
+    isFenced: count === 'fenced',
+  }));
   const cluster = {
     options: {},
     learn() {},
-    metadata: () => Promise.resolve({ brokers, topics: [{ partitions: exists ? [{}] : [] }] }),
+    metadata: () =>
+      Promise.resolve({
+        brokers: brokers.filter(({ isFenced }) => !isFenced),
+        topics: [{ partitions: exists ? [{}] : [] }],
+      }),
     versionsOf: (nodeId: number) => Promise.resolve({ isMillrace: nodeId === 0 }),
     ask(nodeId: number) {
       const count = counts[nodeId - 1];
@@ -40,6 +48,7 @@ test("a coordinator's log gets the partitions that running brokers of Apache Kaf
   await rejects(sentTopic({ name, partitions: 100 }, [50]), /100 partitions.*broker 1 .*num.partitions=50/);
   await rejects(sentTopic({ name }, [50, 3]), /broker 2 .*num.partitions=3/);
   await rejects(sentTopic({ name }, [new AdminError('denied', 'no right')]), /no right.*first use/);
+  await rejects(sentTopic({ name, partitions: 7 }, ['fenced']), /broker 1 is down or cut off.*first use/);
   equal((await sentTopic({ name, partitions: 100 })).numPartitions, 100);
   equal((await sentTopic({ name, partitions: 100 }, [50], true)).numPartitions, 100);
   equal((await sentTopic({ name: 'orders' }, [50])).numPartitions, -1);
