@@ -176,7 +176,7 @@ export class MixedGroups {
     const old = group.members.get(memberId);
     if (!fitsInRecord(memberId) || old?.classicMemberMetadata === null) return ErrorCode.UNKNOWN_MEMBER_ID;
     const facts = { ...request, ...client, instanceId: old?.instanceId ?? groupInstanceId };
-    return embedded.readMember(facts, protocols[0]!.metadata) ?? refuse(NO_CONSUMER);
+    return embedded.readMember(facts, protocols[0]!.metadata) ?? refuse(UNUSABLE_SUBSCRIPTION);
   }
 
   /** Returns the response for a member that has joined. A static one may have replaced the last of the consumer protocol. */
@@ -234,4 +234,5 @@ function canAdvance(group: ConsumerGroup, memberId: string): boolean {
 
 const MIGRATION_DISABLED =
   'a consumer was refused: it needs group.protocol=consumer like the others of its group, because group.consumer.migration.policy is disabled';
-const NO_CONSUMER = `a member was refused: it sent no subscription of a Kafka consumer, or one of over ${MEMBER_TOPICS_MAX} topics, so it needs another group id`;
+const NO_CONSUMER = 'a member was refused: it is no Kafka consumer, so it needs another group id';
+const UNUSABLE_SUBSCRIPTION = `a consumer was refused: its subscription is malformed, as that of kafka-go is, or has over ${MEMBER_TOPICS_MAX} topics; stop all members of its group first, which keeps the offsets`;

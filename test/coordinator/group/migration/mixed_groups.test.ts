@@ -155,6 +155,14 @@ test('SyncGroup and Heartbeat check member, generation and protocol', () => {
   equal(sync({}), REBALANCE_IN_PROGRESS);
 });
 
+test('a consumer with the subscription of kafka-go is told how to keep its group', () => {
+  const { groups } = mixedGroup();
+  // Version 1, but without its owned partitions.
+  const metadata = Uint8Array.of(0, 1, 0, 0, 0, 0, 0, 0, 0, 0);
+  equal(groups.join({ protocols: [{ name: 'range', metadata }] }).answer!.errorCode, INCONSISTENT_GROUP_PROTOCOL);
+  match(warnings(groups), /kafka-go.*stop all members/);
+});
+
 test('a JoinGroup that is refused writes nothing, and the log says what to change', () => {
   const { groups, modern } = mixedGroup();
   const { endOffset } = groups.log;
