@@ -1,6 +1,6 @@
 import { ErrorCode } from '../protocol/errors.ts';
 import type { MetadataResponse } from '../protocol/schema/03_metadata.ts';
-import { AdminError, orFailure } from './admin_error.ts';
+import { AdminError, orFailure, type Permission } from './admin_error.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { existingTopics, hasId, type TopicMetadata } from './partitions.ts';
 import { untilSilent } from './witnesses.ts';
@@ -13,9 +13,10 @@ export function agreedTopics(
   cluster: ClusterClient,
   names: readonly string[],
   patienceMs: number,
+  needed?: Permission,
 ): Promise<TopicMetadata[]> {
   return cluster.retrying(async () => {
-    const topics = await existingTopics(cluster, names);
+    const topics = await existingTopics(cluster, names, needed);
     const byName = new Map(topics.map((topic) => [topic.name, topic]));
     const views = await viewsOf(cluster, (fork, nodeId) => fork.metadataAt(nodeId, [...byName.keys()]));
     for (const { nodeId, view } of views) {

@@ -1,6 +1,6 @@
 import { ErrorCode } from '../protocol/errors.ts';
 import { findCoordinatorRequest, findCoordinatorResponse } from '../protocol/schema/10_find_coordinator.ts';
-import { accepted, AdminError, orFailure } from './admin_error.ts';
+import { accepted, AdminError, orFailure, type Permission } from './admin_error.ts';
 import { viewsOf } from './agreed_topics.ts';
 import { distinctNodes } from './brokers.ts';
 import type { ClusterClient } from './cluster_client.ts';
@@ -12,11 +12,20 @@ import { withinLimit } from './text_limit.ts';
 
 type Coordinated = keyof typeof KEY_TYPES;
 
-/** Asks once which broker coordinates a group or a transactional id. */
-export async function findCoordinator(cluster: ClusterClient, kind: Coordinated, key: string): Promise<number> {
+/**
+ * Asks once which broker coordinates a group or a transactional id.
+ *
+ * @param needed what a denial asks for. Each of these permissions includes Describe.
+ */
+export async function findCoordinator(
+  cluster: ClusterClient,
+  kind: Coordinated,
+  key: string,
+  needed: Permission = 'Describe',
+): Promise<number> {
   withinLimit(key, `the id of the ${kind}`);
   const response = await cluster.askAny(FIND_COORDINATOR, requestFor(kind, key));
-  const found = accepted(response.coordinators[0] ?? response, `${kind} ${key}`, 'Describe');
+  const found = accepted(response.coordinators[0] ?? response, `${kind} ${key}`, needed);
   cluster.learn(found.nodeId, found);
   return found.nodeId;
 }

@@ -3,7 +3,7 @@ import { ZERO_UUID } from '../base/uuid.ts';
 import type { MetadataResponse } from '../protocol/schema/03_metadata.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import { topicsWithAcls } from './acls.ts';
-import { accepted, AdminError, orFailure, rejectionOf } from './admin_error.ts';
+import { accepted, AdminError, orFailure, rejectionOf, type Permission } from './admin_error.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { batchesOf } from './lists.ts';
 import type { MissingNode } from './shapes/common.ts';
@@ -22,17 +22,19 @@ export interface PartitionState extends TopicPartition {
  * Returns topics in the order of their names. Rejects if one of them does not exist or may not be described.
  *
  * @param names null for all that the user may describe
+ * @param needed what a denial asks for
  */
 export async function existingTopics(
   cluster: ClusterClient,
   names: readonly string[] | null,
+  needed: Permission = 'Describe',
 ): Promise<TopicMetadata[]> {
   const { topics } = await cluster.metadata(names && [...new Set(names)].map(checkedName));
   for (const topic of topics) {
     if (topic.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
       throw new AdminError('not-found', `topic ${topic.name} does not exist`, topic.errorCode);
     }
-    accepted(topic, `topic ${topic.name}`, 'Describe');
+    accepted(topic, `topic ${topic.name}`, needed);
   }
   return (topics as TopicMetadata[]).toSorted((one, other) => (one.name < other.name ? -1 : 1));
 }

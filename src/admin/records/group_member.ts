@@ -452,7 +452,7 @@ export class GroupMember {
   }
 
   async #findCoordinator(cluster: ClusterClient): Promise<number> {
-    return (this.#coordinator = await findCoordinator(cluster, 'group', this.#groupId));
+    return (this.#coordinator = await findCoordinator(cluster, 'group', this.#groupId, 'Read'));
   }
 
   /** Returns false if a response tells the member to join again, and throws any other error. */

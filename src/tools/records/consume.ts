@@ -79,7 +79,7 @@ export async function consume(
   const stream = streams.output();
   const format = formatterOf(options, stream.isTTY === true);
   const bounds = boundsOf(options);
-  const topics = await agreedTopics(cluster, options.topics, options.timeout);
+  const topics = await agreedTopics(cluster, options.topics, options.timeout, 'Read');
   const interruption = session.interruption();
   const printer = new RecordPrinter(stream, format, options.count ?? Infinity, interruption, periodOf(options));
   const tell = (sentence: string): void => session.output.complain(`${visibleText(sentence)}\n`);
@@ -208,7 +208,7 @@ async function checkCoordinator({ cluster, topics, signal }: Reading, groupId: s
   // The coordinator would never agree on a topic that was deleted meanwhile.
   await checkSameTopics(cluster, topics);
   const byName = new Map(topics.map((topic) => [topic.name, topic]));
-  const known = await cluster.metadataAt(await findCoordinator(cluster, 'group', groupId), [...byName.keys()]);
+  const known = await cluster.metadataAt(await findCoordinator(cluster, 'group', groupId, 'Read'), [...byName.keys()]);
   const old = known.topics.find((own) => furtherPartitionsIn(byName.get(own.name!)!, own) !== null);
   if (old === undefined) return;
   throw new AdminError('unavailable', `not all brokers know the latest change of topic ${old.name} or of its ACLs yet`);

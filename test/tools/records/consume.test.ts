@@ -60,6 +60,25 @@ test('joins no group whose coordinator lacks a topic or a partition', async () =
   }
 });
 
+test('a user without any right is told to get Read, which includes Describe', async () => {
+  const cases = [
+    [ErrorCode.TOPIC_AUTHORIZATION_FAILED, /Read on the topic/],
+    [ErrorCode.NONE, /Read on the group/],
+  ] as const;
+  for (const [errorCode, advice] of cases) {
+    const cluster = Object.assign(Object.create(ClusterClient.prototype) as ClusterClient, {
+      options: { requestTimeoutMs: 100, clock: { monotonicMs: () => 0 } },
+      metadata: () => ({ brokers: [], topics: [{ name: 't', errorCode, topicId: 'id', partitions: [] }] }),
+      askAny: () => ({ coordinators: [{ errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED }] }),
+      fork: () => ({ [Symbol.dispose]() {} }),
+    });
+    const session = { interruption: () => new AbortController().signal, output: { complain() {} } };
+    const streams = { output: () => new PassThrough() } as unknown as Streams;
+    const options = { topics: ['t'], group: 'g', timeout: 0 } as unknown as ConsumeOptions;
+    await rejects(consume(cluster, session as unknown as Session, streams, options), advice);
+  }
+});
+
 test('--from end commits the start of the log if that has passed the end during the join', async (context) => {
   const { marked, complained } = await beginInGroup(context, 'end', [null], 22);
   deepEqual(marked, [22]);
