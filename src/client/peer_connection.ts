@@ -147,6 +147,7 @@ export class PeerConnection implements SocketEvents {
     this.#isAccepted = true;
     this.#phase = 'greeting';
     this.#endStep();
+    for (const pending of this.#waiting) if ('opened' in pending) pending.connected?.();
     this.#write(this.#greeting(), GREETING_VERSIONS[this.#options.role]);
   }
 

@@ -90,6 +90,8 @@ export interface PendingRequest {
 export interface PendingOpening {
   /** Monotonic time. */
   deadlineMs: number;
+  /** The server has accepted the connection. */
+  connected?(): void;
   opened(versions: ServedVersions): void;
   fail(failure: PeerFailure): void;
 }
