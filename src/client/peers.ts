@@ -132,8 +132,8 @@ export class Peers {
   /** Gives `otherId` the address and the link of a known node, for a second connection to it. */
   alias(otherId: number, nodeId: number): void {
     const { endpoint, link } = this.#nodes.get(nodeId)!;
-    this.#nodes.get(otherId)?.connection?.end({ failure: 'unreachable', why: 'the connection is opened anew' });
-    // Without the back-off of earlier connections.
+    this.abandon(otherId, 'the connection is opened anew');
+    // Forget the back-off, so that the connection opens at once.
     this.#nodes.delete(otherId);
     this.setAddress(otherId, { ...endpoint, link });
   }

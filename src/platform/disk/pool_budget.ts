@@ -41,6 +41,19 @@ export function allocatePartOfPool(threads: number): PoolBudgetMemory {
   return allocatePoolBudget(threadsKept + Math.floor(threads), 0);
 }
 
+/** Runs `work` when a budget from `allocatePartOfPool` has a free thread, or at once if there is no budget. */
+export async function withinBudget<Result>(
+  budget: PoolBudget | undefined,
+  work: () => Promise<Result>,
+): Promise<Result> {
+  if (budget) await new Promise<void>((start) => budget.take(budget.elsewhere, false, start));
+  try {
+    return await work();
+  } finally {
+    budget?.giveBack(budget.elsewhere, false);
+  }
+}
+
 /**
  * The budget as used by one thread. Calls that exceed it wait until another call ends, on this thread or another one.
  */

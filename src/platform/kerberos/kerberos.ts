@@ -8,7 +8,7 @@ import {
   type KerberosKeys,
   type SecurityContext,
 } from '../../port/kerberos.ts';
-import { allocatePartOfPool, PoolBudget, type PoolBudgetMemory } from '../disk/pool_budget.ts';
+import { allocatePartOfPool, PoolBudget, withinBudget, type PoolBudgetMemory } from '../disk/pool_budget.ts';
 import {
   GssError,
   GssLibrary,
@@ -149,10 +149,7 @@ class Context implements SecurityContext {
     const copy = Buffer.from(token);
     this.#lane.last = this.#lane.last.then(async () => {
       if (this.#isClosed) return;
-      const { budget } = this.#lane;
-      if (budget) await new Promise<void>((start) => budget.take(budget.elsewhere, false, start));
-      const outcome = await this.#run(copy).catch(failureOf);
-      budget?.giveBack(budget.elsewhere, false);
+      const outcome = await withinBudget(this.#lane.budget, () => this.#run(copy).catch(failureOf));
       setImmediate(() => this.#isClosed || done(outcome));
     });
   }

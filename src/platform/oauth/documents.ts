@@ -4,7 +4,7 @@ import { connect, type Socket } from 'node:net';
 import { assert } from '../../base/assert.ts';
 import type { DocumentRequest, FetchedDocument } from '../../port/oauth.ts';
 import type { TlsSettings } from '../../port/tls.ts';
-import type { PoolBudget } from '../disk/pool_budget.ts';
+import { withinBudget, type PoolBudget } from '../disk/pool_budget.ts';
 import { TlsContext } from '../tls/context.ts';
 import { stampOf } from '../tls/stores.ts';
 
@@ -59,7 +59,7 @@ function beginRead(
 ): Promise<string> {
   signal.throwIfAborted();
   const { promise, resolve, reject } = Promise.withResolvers<string>();
-  const reading = readFile(path, reads.budget);
+  const reading = withinBudget(reads.budget, () => textOf(createReadStream(path)));
   const giveUp = (): void => reject(explained(signal.reason));
   const forget = (): void => {
     signal.removeEventListener('abort', giveUp);
@@ -69,15 +69,6 @@ function beginRead(
   reads.open.set(path, promise);
   void reading.finally(forget).then(resolve, reject);
   return promise;
-}
-
-async function readFile(path: string, budget: PoolBudget | undefined): Promise<string> {
-  if (budget) await new Promise<void>((start) => budget.take(budget.elsewhere, false, start));
-  try {
-    return await textOf(createReadStream(path));
-  } finally {
-    budget?.giveBack(budget.elsewhere, false);
-  }
 }
 
 /** Returns one line. The error of a host with several addresses has only a code. */
