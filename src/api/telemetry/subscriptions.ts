@@ -29,7 +29,7 @@ export class Subscriptions {
   readonly #compiled = new Map<string, Pattern | null>();
   #compiledWeight = 0;
   #ignoredCount = 0;
-  /** How often the compiler of expressions could not be loaded. Each time outdates the demand that was being computed. */
+  /** How often the compiler of expressions could not be loaded. It changes `version`, so clients are matched again. */
   #failedLoads = 0;
 
   constructor(configs: ConfigsImage, patterns: Patterns, log: Log) {
