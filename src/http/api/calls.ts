@@ -84,7 +84,7 @@ export class Calls {
       // A change can wait long for the controller, and the user's other requests must not queue behind it.
       const cluster = isChange ? shared.fork() : shared;
       if (isChange) held.push(() => cluster[Symbol.dispose]());
-      const rights = this.#rightsOf(new Session(principal, address));
+      const rights = this.#rightsOf(new Session(principal, address), checkLogin);
       const quota = this.#quotas.of(principal, address);
       const user = { principal, address, cluster, ...rights, checkLogin, quota };
       const call: ApiCall<unknown> = { input, signal, user };
@@ -115,10 +115,11 @@ export class Calls {
     }
   }
 
-  #rightsOf(session: Session): Pick<ApiUser, 'may' | 'checkPermission'> {
+  #rightsOf(session: Session, checkLogin: () => Promise<void>): Pick<ApiUser, 'may' | 'checkPermission'> {
     return {
       may: (operation, resource, name) => this.#authorizer.wouldAllow(session, operation, resource, name),
-      checkPermission: (operation, topic) => {
+      checkPermission: async (operation, topic) => {
+        await checkLogin();
         if (this.#authorizer.allows(session, Operation[operation], Resource.Topic, topic)) return;
         throw rejectionOf({ errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED }, `topic ${topic}`, operation);
       },

@@ -27,10 +27,10 @@ export interface ApiUser {
   /** Checks the present ACLs, for figures that do not come through `cluster`. A denial is not logged. */
   may(operation: Operation, resource: Resource, name: string): boolean;
   /**
-   * Throws and logs a denial if the present ACLs forbid this to the records of a topic. The leader checks that too, but
-   * with old ACLs while it is cut off or its disk is full.
+   * Rejects if the login has ended, or if the newest ACLs forbid this to the records of a topic. A denial is logged. The
+   * leader checks the ACLs too, but has old ones while it is cut off or its disk is full.
    */
-  checkPermission(operation: 'Read' | 'Write' | 'Delete', topic: string): void;
+  checkPermission(operation: 'Read' | 'Write' | 'Delete', topic: string): Promise<void>;
   /** Rejects if the login has ended. Waits while the node may have old ACLs, so call it between a pause and `may`. */
   checkLogin(): Promise<void>;
   readonly quota: TimeQuota;

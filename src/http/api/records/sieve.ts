@@ -103,9 +103,7 @@ export class Sieve {
         const before = records.batch.end;
         await quota.pause();
         hasMore = await this.#pace.turn(signal, () => quota.charge(() => this.#sift(records, sifted)));
-        // This also reads the newest ACLs. With those of a second ago, a live stream could show records after a revocation.
-        if (sifted.matches.length > 0) await this.#user.checkLogin();
-        this.#user.checkPermission('Read', range.topic);
+        await this.#user.checkPermission('Read', range.topic);
         this.#holdBatch(records.bytes.length);
         sifted.awaitsQuota = isThrottled && !hasMore;
         sifted.fetchedBytes = records.batch.end - before;
