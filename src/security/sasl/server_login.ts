@@ -109,8 +109,11 @@ export class ServerLogin {
   /** Returns why the connection must be closed instead of serving this request, or null. Call it once for a request. */
   refusal(apiKey: number, nowMs: number, wallMs: number, frameBytes: number): string | null {
     if (this.#stage === 'complete') {
-      if (!hasExpired(this.#loggedIn, nowMs, wallMs) || apiKey === ApiKey.SaslHandshake) return null;
-      return 'its SASL session has expired, and the client has not logged in again';
+      if (!hasExpired(this.#loggedIn, nowMs, wallMs)) return null;
+      if (apiKey !== ApiKey.SaslHandshake)
+        return 'its SASL session has expired, and the client has not logged in again';
+      // An error in the response would be fatal to many clients.
+      return this.#isTooEarly(nowMs) ? TOO_EARLY : null;
     }
     if (this.#stage === 'failed') return 'a request after a failed login';
     if (++this.#requests > REQUESTS_MAX) return `more than ${REQUESTS_MAX} requests without completing a login`;
@@ -218,14 +221,16 @@ export class ServerLogin {
     const { principal, expiresMs } = this.#loggedIn!;
     if (expiresMs === Infinity) return false;
     const nowMs = clock.monotonicMs();
-    if (nowMs - this.#reauthenticatedAtMs < REAUTHENTICATION_MS_MIN) {
-      const why =
-        'the client logs in again within a second; let it renew its token earlier, or give it longer sessions';
-      audit.loginFailed(userOf(principal), this.#address, name, mechanism, why);
+    if (this.#isTooEarly(nowMs)) {
+      audit.loginFailed(userOf(principal), this.#address, name, mechanism, TOO_EARLY);
       return false;
     }
     this.#reauthenticatedAtMs = nowMs;
     return true;
+  }
+
+  #isTooEarly(nowMs: number): boolean {
+    return nowMs - this.#reauthenticatedAtMs < REAUTHENTICATION_MS_MIN;
   }
 
   #take(step: ServerStep, mechanism: EnabledMechanism, respond: (response: SaslAuthenticateResponse) => void): void {
@@ -326,5 +331,7 @@ const LINGER_MS = 250;
 const JAVA_GAP_MS = 50;
 /** Re-authentications of one connection are at least this far apart. */
 const REAUTHENTICATION_MS_MIN = 1000;
+const TOO_EARLY =
+  'the client logs in again within a second; let it renew its token earlier, or give it longer sessions';
 /** Clients convert the lifetime to nanoseconds or set a timer for it, which can overflow (KAFKA-14604). */
 const TOLD_LIFETIME_MS_MAX = 2 ** 31 - 1;

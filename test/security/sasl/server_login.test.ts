@@ -155,6 +155,12 @@ test('a login that is repeated too soon is audited, and the session stays', () =
   );
 });
 
+test('a login that is repeated too soon closes the connection if the session has expired', () => {
+  const client = new Client().logInFor(9000).logInFor(900);
+  client.bench.pass(900);
+  assert.match(client.refusal(ApiKey.SaslHandshake)!, /within a second/);
+});
+
 test('the audit log names the user of every failed login without its type', () => {
   const loggedIn = (): Client => new Client(5000).handshake('PLAIN').send(ALICE);
   const clients = [
