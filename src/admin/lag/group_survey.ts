@@ -263,5 +263,6 @@ const UNKNOWN = {
 };
 const LIMITS = {
   bounded: { reads: 2000, bytes: 32 * 1024 * 1024, durationMs: 1000, readsAtOnce: 8 },
-  complete: { reads: Infinity, bytes: Infinity, durationMs: Infinity, readsAtOnce: 32 },
+  // A command measures in a single round, so no later one could finish its searches.
+  complete: { reads: Infinity, bytes: Infinity, durationMs: Infinity, readsAtOnce: 32, readsPerSearch: 1024 },
 };

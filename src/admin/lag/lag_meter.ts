@@ -22,6 +22,8 @@ interface RoundLimits {
   readonly durationMs: number;
   /** Open reads at one leader. */
   readonly readsAtOnce: number;
+  /** Reads for one search, so that a long run of aborted records leaves some for other partitions. Default 8. */
+  readonly readsPerSearch?: number;
 }
 
 /** A group with its committed offsets. `partitions` and `offsets` have the same length. */
@@ -172,7 +174,7 @@ export class LagMeter<Topic extends NamedTopic, Group extends CommittedGroup> {
   async #search(leader: Leader<Topic>, { partition, from }: Search<Topic>, budget: ReadBudget): Promise<Unread | null> {
     const { lastStableOffset, highWatermark } = partition.ends!;
     let unread: Unread | null = null;
-    const readsMax = budget.reads === Infinity ? UNLIMITED_ROUND_SEARCH_READS_MAX : SEARCH_READS_MAX;
+    const readsMax = this.#options.limits?.readsPerSearch ?? READS_PER_SEARCH;
     for (let reads = 0, offset = from; reads < readsMax && this.#allows(budget); reads++) {
       const bytes = reads === 0 ? FIRST_READ_BYTES : FURTHER_READ_BYTES;
       const batches = await leader.read(partition, { offset, isStable: offset < lastStableOffset, bytes });
@@ -259,9 +261,7 @@ function ageSeconds(timestamp: number, wallMs: number): number | null {
 }
 
 const BACKGROUND_LIMITS: RoundLimits = { reads: 500, bytes: 16 * 1024 * 1024, durationMs: 3000, readsAtOnce: 1 };
-const SEARCH_READS_MAX = 8;
-/** A command measures in a single round without limits, so no later round could finish its search. */
-const UNLIMITED_ROUND_SEARCH_READS_MAX = 1024;
+const READS_PER_SEARCH = 8;
 const FIRST_READ_BYTES = 4096;
 const FURTHER_READ_BYTES = 256 * 1024;
 const READ_AGAIN_MS = 300_000;

@@ -81,7 +81,7 @@ test('a long run of aborted records is passed over several rounds, without an ag
 test('the only round of a command passes a long run of aborted records', async () => {
   const leader = new FakeLeader();
   for (let batch = 0; batch < 20; batch++) leader.append([ago(9)], { producerId: 7, valueBytes: 270_000 });
-  const limits = { reads: Infinity, bytes: Infinity, durationMs: Infinity, readsAtOnce: 1 };
+  const limits = { reads: Infinity, bytes: Infinity, durationMs: Infinity, readsAtOnce: 1, readsPerSearch: 1024 };
   deepEqual(await meterOf(leader.mark(7, 0), false, { limits }).shown(0), ['0/0']);
 });
 
