@@ -229,7 +229,7 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
     const { saveFailure } = member.driver;
     if (saveFailure !== null) return `waiting until the vote of this node can be stored: ${saveFailure}`;
     if (member.isSoleVoter && !this.#options.config.roles.includes('controller')) {
-      return 'waiting for a leader in vain, because this node is the only voter, but no controller; add controller to process.roles';
+      return 'no leader can be elected, because this node is the only voter and is not a controller; add controller to process.roles';
     }
     if (member.isLed) return `reading the metadata from controller ${this.leadership.leaderId}`;
     const { disagreement, knowsOfElection } = member.consensus;

@@ -18,7 +18,7 @@ import {
   type ProofPorts,
 } from '../seeds/joiner/proven_facts.ts';
 import { Connection } from '../tools/common/connection.ts';
-import { CLOSED, NoResponse, WITHOUT_CLUSTER } from '../tools/common/no_response.ts';
+import { CLOSED, NoResponse, SECURE_WITHOUT_CLUSTER } from '../tools/common/no_response.ts';
 
 /** What the new certificate shall say. */
 export type Wish = Pick<IssueCertificateRequest, 'directoryId' | 'hosts' | 'publicKey'>;
@@ -103,7 +103,7 @@ async function converse(
     const response = await connection.ask(ISSUE_CERTIFICATE, () => ({ ...request, proof, channelBinding: NO_BYTES }));
     if (response !== CLOSED || connection.lists(ApiKey.IssueCertificate)) return response;
     // A listener for clients does not list this request either.
-    return connection.lacksClusterFor(ApiKey.IssueCertificate) ? WITHOUT_CLUSTER : NO_CONTROLLER;
+    return connection.lacksClusterFor(ApiKey.IssueCertificate) ? SECURE_WITHOUT_CLUSTER : NO_CONTROLLER;
   };
   const { channelBinding } = connection;
   return channelBinding === null

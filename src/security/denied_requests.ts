@@ -81,7 +81,7 @@ function principalText({ tls, login }: Credentials): string {
   return user === null ? `that of this node's ${login.name} login ${SEE_THERE}` : `User:${user}`;
 }
 
-/** The permission on the cluster for each request between nodes that needs another one than ClusterAction. */
+/** Most requests between nodes need ClusterAction on the cluster. These need another permission instead. */
 const NEEDED: ReadonlyMap<ApiKey, keyof typeof Operation> = new Map([
   [ApiKey.CreateTopics, 'Create'],
   [ApiKey.DescribeConfigs, 'DescribeConfigs'],

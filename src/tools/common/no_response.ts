@@ -21,7 +21,7 @@ export const CLIENT_OPTIONS = '--profile, -X or --command-config';
 
 export const REFUSED = new NoResponse('refuses connections');
 /** Like `withoutCluster`, for a secure node. That accepts no password before it has joined, so only its log can tell more. */
-export const WITHOUT_CLUSTER = new NoResponse('belongs to no cluster yet; its log says what it waits for');
+export const SECURE_WITHOUT_CLUSTER = new NoResponse('belongs to no cluster yet; its log says what it waits for');
 export const NEEDS_TLS = new NoResponse(`needs TLS: set security.protocol with ${CLIENT_OPTIONS}`);
 export const CLOSED = new NoResponse(
   `closes the connection; it may need TLS or SASL (security.protocol, set with ${CLIENT_OPTIONS}) or another client certificate, or have no connections or open files left`,

@@ -23,7 +23,7 @@ import type { ClientSettings } from '../common/client_settings.ts';
 import { commandPorts } from '../common/command_ports.ts';
 import { printResult } from '../common/command_result.ts';
 import { Connection } from '../common/connection.ts';
-import { NoResponse, REFUSED, WITHOUT_CLUSTER } from '../common/no_response.ts';
+import { NoResponse, REFUSED, SECURE_WITHOUT_CLUSTER } from '../common/no_response.ts';
 import type { Output } from '../common/output.ts';
 import { readTextFile } from '../common/text_file.ts';
 import { diagnosed } from '../common/tls_probe.ts';
@@ -109,7 +109,7 @@ async function connect(
 ): Promise<Connection | NoResponse | string> {
   const connection = await Connection.open(server, settings, opened);
   if (connection instanceof NoResponse) return diagnosed(connection, server, settings);
-  return connection.lacksClusterFor(ApiKey.DescribeUserScramCredentials) ? WITHOUT_CLUSTER.reason : connection;
+  return connection.lacksClusterFor(ApiKey.DescribeUserScramCredentials) ? SECURE_WITHOUT_CLUSTER.reason : connection;
 }
 
 interface Failure {
