@@ -56,7 +56,7 @@ function check(request: DocumentRequest): string | null {
 
 function readKeys(text: string): KeySet | OAuthFailure {
   const keys = parseKeys(text);
-  if (!Array.isArray(keys)) {
+  if (keys === null) {
     return new OAuthFailure('the document is no JSON Web Key Set; use the URL that the issuer publishes as jwks_uri');
   }
   try {
@@ -111,15 +111,24 @@ async function verify(token: string, keyFor: Jose.CompactVerifyGetKey): Promise<
     if (isKeyUnusable || error instanceof errors.JWKSNoMatchingKey) return 'unknown key';
     if (!(error instanceof errors.JWKSMultipleMatchingKeys)) return 'invalid';
     // The token does not say which of these keys has signed it.
-    for await (const key of error) if ((await verify(token, () => key)) === 'valid') return 'valid';
-    return 'invalid';
+    let hasUsableKey = false;
+    for await (const key of error) {
+      const verdict = await verify(token, () => key);
+      if (verdict === 'valid') return verdict;
+      hasUsableKey ||= verdict === 'invalid';
+    }
+    return hasUsableKey ? 'invalid' : 'unknown key';
   }
 }
 
 /** The errors of `JSON.parse` quote their input, which may be a wrong file with secrets. */
 function parseKeys(text: string): Jose.JWK[] | null {
   try {
-    return (JSON.parse(text) as Jose.JSONWebKeySet).keys;
+    const { keys } = JSON.parse(text) as { keys: unknown };
+    if (!Array.isArray(keys)) return null;
+    // If a null beside the keys spoiled the set, those that the issuer has withdrawn would stay in use.
+    const present = (keys as (Jose.JWK | null)[]).filter((key) => key !== null);
+    return present.length === 0 && keys.length > 0 ? null : present;
   } catch {
     return null;
   }

@@ -281,16 +281,27 @@ test('a key may have members that are null, and further operations, but must be 
   assert.match(await outcome(begin, key.token({}, { kid: 'other' })), /no key/);
 });
 
+test('a null among the keys does not keep a withdrawn key in use', async () => {
+  await using issuer = await Issuer.start();
+  const begin = await listen(issuer.listenerConfigs);
+  const withdrawn = issuer.keys[0]!.token();
+  assert.equal(await outcome(begin, withdrawn), 'User:alice');
+  issuer.respond = (response) => response.end(JSON.stringify({ keys: [null, rsaKey.jwk] }));
+  assert.equal(await outcome(begin, rsaKey.token()), 'User:alice');
+  assert.match(await outcome(begin, withdrawn), /no key that fits/);
+});
+
 test('a key that cannot be used is not mistaken for a wrong signature, and counts as soon as it is replaced', async () => {
   const short = Object.assign(new SigningKey('rsa', 'RS256'), generateKeyPairSync('rsa', { modulusLength: 1024 }));
   const withPrivateParts = { ...rsaKey.privateKey.export({ format: 'jwk' }), kid: 'rsa' };
-  for (const [jwk, signer] of [
-    [short.jwk, short],
-    [withPrivateParts, rsaKey],
-    [{ kty: 'RSA', kid: 'rsa' }, rsaKey],
+  for (const [keys, signer] of [
+    [[short.jwk], short],
+    [[withPrivateParts], rsaKey],
+    [[{ kty: 'RSA', kid: 'rsa' }], rsaKey],
+    [[short.jwk, withPrivateParts], short],
   ] as const) {
     await using issuer = await Issuer.start();
-    issuer.respond = (response) => response.end(JSON.stringify({ keys: [jwk] }));
+    issuer.respond = (response) => response.end(JSON.stringify({ keys }));
     const begin = await listen(issuer.listenerConfigs);
     assert.match(await outcome(begin, signer.token()), /no key that fits/);
     issuer.respond = (response) => response.end(JSON.stringify({ keys: [rsaKey.jwk] }));
