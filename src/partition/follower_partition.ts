@@ -63,6 +63,8 @@ export class FollowerPartition {
   /** True while the partition is being reassigned. Other replicas can be deleted as soon as this one is in sync. */
   isMoving = false;
   failure: LogFailure | null = null;
+  /** Why the log start could not be raised to the leader's, or null. `retryLogStart` tries again. */
+  logStartFailure: LogFailure | null = null;
   /** True if the follower is in the shard's list of partitions that must commit in this turn. */
   isTouched = false;
   readonly #host: FollowerHost;
@@ -82,7 +84,6 @@ export class FollowerPartition {
   #leaderLogStart = 0;
   /** Log start offset that the log was last asked to have. */
   #requestedLogStart = 0;
-  #hasRaiseFailed = false;
   /** Epoch of the leader whose response has led to the last truncation. */
   #cutEpoch = -1;
   #resigned: (() => void) | null = null;
@@ -273,9 +274,10 @@ export class FollowerPartition {
   /** Tries again to raise the log start to the leader's, because the leader of an idle partition states it only once. */
   retryLogStart(): void {
     if (this.#isBusy || this.failure !== null) return;
-    // Retention has removed the records meanwhile. The leader may still be waiting to hear of that.
-    if (this.#hasRaiseFailed && this.#requestedLogStart <= this.log.logStartOffset) this.#raiseEnded(null);
-    this.#followLogStart(Math.min(this.#leaderLogStart, this.highWatermark));
+    const offset = Math.min(this.#leaderLogStart, this.highWatermark);
+    // A new leader may begin earlier. Or retention has removed the records, and the leader still waits to hear of that.
+    if (this.logStartFailure !== null && offset <= this.log.logStartOffset) this.#raiseEnded(null);
+    this.#followLogStart(offset);
   }
 
   /** Publishes the offsets after the owner of the log has begun or removed segments. */
@@ -482,7 +484,7 @@ export class FollowerPartition {
   }
 
   #raiseEnded(failure: LogFailure | null): void {
-    this.#hasRaiseFailed = failure !== null;
+    this.logStartFailure = failure;
     this.#host.logStartMoved(this);
   }
 

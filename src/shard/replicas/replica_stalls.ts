@@ -61,6 +61,7 @@ export class ReplicaStalls {
     if (replica.leader !== null) this.#add(replica, this.#hanging.troubleOf(replica, nowMs));
     this.#add(replica, replica.compactionTrouble);
     this.#add(replica, replica.retentionTrouble);
+    this.#add(replica, logStartTroubleOf(replica));
     this.#add(replica, removalTroubleOf(replica));
   }
 
@@ -81,11 +82,19 @@ export class ReplicaStalls {
   }
 }
 
+function logStartTroubleOf({ follower }: Replica): ReplicaTrouble | null {
+  const failure = follower?.logStartFailure ?? null;
+  return failure === null ? null : { key: CANNOT_RAISE, message: CANNOT_RAISE, fields: { why: failure.toString() } };
+}
+
 function removalTroubleOf({ log }: Replica): ReplicaTrouble | null {
   const error = log?.removalError ?? null;
   return error === null ? null : { key: CANNOT_DELETE, message: CANNOT_DELETE, fields: { why: error.toString() } };
 }
 
+const CANNOT_RAISE =
+  'cannot remove records that the leader has deleted, so DeleteRecords can time out; trying again; check the disk, ' +
+  'and the limit of open files';
 const CANNOT_DELETE = 'cannot delete the files of removed segments; trying again; check the disk and its permissions';
 /** A little less than the time between two turns of an idle shard, so that each of them looks. */
 const LOOK_MS = 900;
