@@ -62,7 +62,8 @@ export class BulkWrites<Record> {
       records.writeInParts(next.value, settled);
       units += Math.floor((records.writtenBytes - before) / BYTES_A_UNIT);
     }
-    settled(ErrorCode.NONE);
+    // Even a step without records has read the writes in flight. If those are reverted, it may have missed something.
+    records.afterWrites(settled);
     return units;
   }
 

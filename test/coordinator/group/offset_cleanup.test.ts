@@ -244,6 +244,22 @@ test('if the log refuses to remove the offsets of a deleted topic, they are remo
   deepEqual(groups.fetched(), offsets);
 });
 
+test('an old offset does not reach the new topic if its removal is in flight during the deletion, and is refused', () => {
+  const log = new FakeLog();
+  log.store(batchOf([offsetRecord(7)]));
+  const groups = new GroupMachine(config, log);
+  groups.holdsAppends = true;
+  groups.deleteOffsets([0]);
+  groups.deleteTopics(TOPIC);
+  groups.addTopic(TOPIC);
+  const inFlight = groups.fetched();
+  log.refuseNext(ErrorCode.KAFKA_STORAGE_ERROR);
+  groups.holdsAppends = false;
+  deepEqual([inFlight, groups.fetched(true)], [{}, {}]);
+  groups.pass(600_000);
+  deepEqual(groups.restarted().fetched(), {});
+});
+
 test('an old offset in an open transaction does not take the offset of the new topic with it', () => {
   const log = new FakeLog();
   log.store(batchOf([offsetRecord(7, { topic: 'payments' })], 9));
