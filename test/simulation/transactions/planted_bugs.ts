@@ -68,7 +68,7 @@ export const transactionBugs: readonly PlantedBug[] = [
       return write({ ...decision.next, nextProducerId: -1n });
     }),
   ),
-  bug('marker-not-repeated', 4, 'a marker that a partition has rejected counts as written', HANGS, () =>
+  bug('marker-not-repeated', 15, 'a marker that a partition has rejected counts as written', HANGS, () =>
     replaceMethod(
       Attempt.prototype,
       'read',
