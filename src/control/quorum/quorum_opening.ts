@@ -16,6 +16,7 @@ import { DiskError } from '../../port/disk.ts';
 import { MEMBERSHIP_TOPIC_DIRECTORY } from '../../seeds/members/membership_topic.ts';
 import type { ControlPorts } from '../control_ports.ts';
 import { controllerListenerName } from '../own_endpoints.ts';
+import { hasHadOtherControllers } from './former_controllers.ts';
 
 /** Returns this node as a voter, with the addresses of its configuration. */
 export function selfOf(config: NodeConfig, { metadata }: LogDirs): QuorumVoter {
@@ -54,7 +55,7 @@ export function openMetadataLog(ports: ControlPorts, config: NodeConfig, directo
       advice: 'move them into the log with millrace cluster features --set kraft.version=1, or set the key again',
     });
   }
-  const problem = findForgottenControllers(config, files) ?? findIgnoredVoters(config, files);
+  const problem = findForgottenControllers(ports, config, files) ?? findIgnoredVoters(config, files);
   return problem ?? findLostVote(config, directories, files) ?? files;
 }
 
@@ -100,12 +101,22 @@ export function openQuorumLog(
   return files;
 }
 
-/** Refuses a node that is no voter and has nobody to ask, because it would wait forever. Returns an error message, or null. */
-function findForgottenControllers({ nodeId, quorum }: NodeConfig, { voters }: QuorumLog): string | null {
-  if (!quorum.isOnlyMember || quorum.bootstrapServers.length > 0 || voters.length > 0) return null;
+/**
+ * Refuses a node that has had other controllers, and has nobody to ask now. It would wait forever, or lead a second history
+ * if `quorum-state` is missing too. Returns an error message, or null.
+ */
+function findForgottenControllers(
+  { kernels }: ControlPorts,
+  { nodeId, quorum }: NodeConfig,
+  files: QuorumLog,
+): string | null {
+  if (!quorum.isOnlyMember || quorum.hasStaticVoters || quorum.bootstrapServers.length > 0) return null;
+  const isUnknown = files.kraftVersion === 0 && files.election === null;
+  if (files.voters.length > 0 && !(isUnknown && hasHadOtherControllers(kernels, files, nodeId))) return null;
   return (
     `node ${nodeId} has followed other controllers, but the configuration names none. Start it with its former start file ` +
-    'and options. If the controllers are lost for good, see millrace quorum recover --help.'
+    "and options. If the controllers are lost for good, follow 'Rebuild the quorum' in docs/cluster.md: that needs a " +
+    'controller, but can use the metadata of a broker.'
   );
 }
 

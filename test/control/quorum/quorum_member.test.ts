@@ -68,6 +68,11 @@ class Controllers {
     return this.memberOf(nodes[0]!).committedVoters!.map(({ id }) => id);
   }
 
+  removeState({ disk, metadataDirectory }: SimNode): void {
+    const port = disk.portFor(new SimThread(this.#world, 'damage'));
+    assert.equal(port.unlink(`${metadataDirectory}/__cluster_metadata-0/quorum-state`), null);
+  }
+
   wait(milliseconds: number): void {
     this.#world.runUntil(() => false, milliseconds);
   }
@@ -281,23 +286,26 @@ test('controllers keep their votes if controller.quorum.voters is missing, and f
   }
 });
 
-test('a broker that starts without the controllers in its configuration does not lead a cluster of its own', () => {
-  const controllers = new Controllers(1, 1, 1, { observerRole: 'broker', namesVoters: false });
-  const { all } = controllers.nodes;
-  const broker = all[1]!;
-  for (const node of all) node.start();
-  controllers.until(() => broker.state === 'up' && controllers.metadataOf(broker).isKnown);
-  const { config } = broker;
-  const quorum = { ...config.quorum, hasStaticVoters: false, isOnlyMember: true, voters: [], bootstrapServers: [] };
-  broker.kill();
-  broker.config = { ...config, roles: ['broker', 'controller'], quorum };
-  broker.start();
-  controllers.until(() => broker.state === 'down');
-  assert.match(broker.exits.at(-1)!.reason, /node 2 has followed other controllers/);
-  broker.config = config;
-  broker.start();
-  controllers.until(() => broker.state === 'up' && controllers.memberOf(broker).isFollowing);
-});
+for (const hasState of [true, false]) {
+  test(`a broker that starts without its controllers leads no cluster, ${hasState ? 'with' : 'without'} quorum-state`, () => {
+    const controllers = new Controllers(1, 1, 1, { observerRole: 'broker', namesVoters: false });
+    const { all } = controllers.nodes;
+    const broker = all[1]!;
+    for (const node of all) node.start();
+    controllers.until(() => broker.state === 'up' && controllers.metadataOf(broker).isKnown);
+    const { config } = broker;
+    const quorum = { ...config.quorum, hasStaticVoters: false, isOnlyMember: true, voters: [], bootstrapServers: [] };
+    broker.kill();
+    if (!hasState) controllers.removeState(broker);
+    broker.config = { ...config, roles: ['broker', 'controller'], quorum };
+    broker.start();
+    controllers.until(() => broker.state === 'down');
+    assert.match(broker.exits.at(-1)!.reason, /node 2 has followed other controllers/);
+    broker.config = config;
+    broker.start();
+    controllers.until(() => broker.state === 'up' && controllers.memberOf(broker).isFollowing);
+  });
+}
 
 test('controllers that were all formatted to join a cluster say that there is none', () => {
   const controllers = new Controllers(1, 0, 3);
