@@ -81,7 +81,7 @@ export function planText({ command, node, from, addedTopics: added, addedConfigs
 /** Returns what the administrator must do after the command. */
 export function nextSteps(
   command: RepairPlan['command'],
-  { quorum }: NodeConfig,
+  { quorum, joining }: NodeConfig,
   own: Survivor,
   source: Survivor,
 ): string[] {
@@ -89,17 +89,19 @@ export function nextSteps(
   const settings = namesVoters(source)
     ? 'In the start files of all nodes, replace controller.quorum.voters by controller.quorum.bootstrap.servers, with the addresses but without the ids.'
     : 'In the start files of all nodes, leave only this node in controller.quorum.voters, and in no other one the role of a controller.';
-  const votes =
-    membershipOf(own, source) === null
-      ? 'Give other controllers their votes with millrace cluster voters add, unless they join by themselves.'
-      : 'Remove each lost node with millrace leave --node ID.';
+  const hasMembers = membershipOf(own, source) !== null;
+  // A start file cannot have both seeds and that key.
+  const hasSeeds = joining !== null || hasMembers;
+  const votes = hasMembers
+    ? 'Remove each lost node with millrace leave --node ID.'
+    : 'Give other controllers their votes with millrace cluster voters add, unless they join by themselves.';
   return [
-    ...(quorum.hasStaticVoters || source.metadata.quorum.kraftVersion === 0 ? [settings] : []),
+    ...(quorum.hasStaticVoters || (source.metadata.quorum.kraftVersion === 0 && !hasSeeds) ? [settings] : []),
     'Start this node, and then all others, with this version of Millrace or a later one. Keep retention and compaction off until you have checked the configs.',
     'Start the other controllers one at a time, and check that each follows this node. If they cannot reach it, they can lead a second cluster together.',
     'Partitions get leaders when their replicas are back. millrace cluster status says how to go on without lost ones.',
     'If a node stops because it has newer metadata, run millrace quorum rejoin there, and start it again.',
-    ...(namesVoters(source) ? [votes] : []),
+    ...(namesVoters(source) || hasMembers ? [votes] : []),
     ...(addedConfigs(source, own).length > 0 ? [REVIEW_CONFIGS] : []),
   ];
 }

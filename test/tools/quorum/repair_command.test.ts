@@ -172,6 +172,12 @@ test('without a start file, quorum recover takes the roles and the other control
   match((await run(['recover', '-d', path, '--yes'])).said, /replace controller.quorum.voters/);
 });
 
+test('quorum recover does not mention controller.quorum.voters to a node with seeds', async () => {
+  const path = stoppedNode({ configured: { kraftVersion: 0, voters: [voterOf(1)] } });
+  const { code, said } = await run(['recover', '-d', path, '--override', 'millrace.seeds=host-1:9093', '--yes']);
+  deepEqual([code, said.includes('controller.quorum.voters')], [0, false]);
+});
+
 test('quorum rejoin warns the only voter', async () => {
   const path = stoppedNode();
   equal((await run(['rejoin', '-d', path, '--dry-run'])).complained, '');
