@@ -33,7 +33,7 @@ export type AskControl = <Request extends Fields, Response extends Fields>(
 
 export interface DecommissioningOptions {
   readonly config: NodeConfig;
-  readonly metadata: Pick<ClusterMetadata, 'image' | 'committedVoters' | 'leadership'>;
+  readonly metadata: Pick<ClusterMetadata, 'image' | 'committedVoters' | 'kraftVersion' | 'leadership'>;
   readonly columns: PartitionColumns;
   readonly group: MembershipView;
   readonly ask: AskControl;
@@ -141,6 +141,7 @@ export class Decommissioning {
     if (isController && !others.some((other) => other.isController)) {
       return `Node ${nodeId} is the only controller that is left. Let another one join first.`;
     }
+    if (this.#staticVoterId === nodeId) return `Node ${nodeId} cannot give up its vote, because ${STATIC_VOTER}.`;
     const { problem } = this.#evacuation(nodeId);
     return problem === null ? null : `Node ${nodeId} cannot leave: ${problem}. Let another broker join first.`;
   }
@@ -187,6 +188,7 @@ export class Decommissioning {
   /** Says what the removal of a node's votes depends on. Only a member runs `VoterPromotion`. */
   #voteCondition(nodeId: number): string {
     const { metadata, group } = this.#options;
+    if (this.#staticVoterId === nodeId) return `but ${STATIC_VOTER}`;
     const voters = metadata.committedVoters ?? [];
     const leader = voters.find(({ id }) => id === metadata.leadership.leaderId);
     const isStranger = leader !== undefined && group.image.nodes.get(leader.id)?.directoryId !== leader.directoryId;
@@ -197,8 +199,19 @@ export class Decommissioning {
   /** Returns in how many quorums a node may have a vote. */
   #votesOf(nodeId: number): number {
     const { metadata, group } = this.#options;
-    const quorums = [metadata.committedVoters, group.member.committedVoters];
+    const staticId = this.#staticVoterId;
+    const ofMetadata = staticId === null ? metadata.committedVoters : staticId < 0 ? null : [{ id: staticId }];
+    const quorums = [ofMetadata, group.member.committedVoters];
     return quorums.filter((voters) => voters === null || voters.some(({ id }) => id === nodeId)).length;
+  }
+
+  /**
+   * The voter of a metadata log that names no voters, or -1 while it does not lead. Null if the log names them. Such a
+   * cluster can get seeds only with a single voter, and its other nodes know that voter only as their leader.
+   */
+  get #staticVoterId(): number | null {
+    const { kraftVersion, leadership } = this.#options.metadata;
+    return kraftVersion === 0 ? leadership.leaderId : null;
   }
 
   /**
@@ -288,4 +301,6 @@ export class Decommissioning {
 const keyOf = ({ topicId, partition, state }: PartitionOfTopic): string =>
   `${topicId} ${partition} ${state.leaderEpoch}`;
 
+const STATIC_VOTER =
+  "it is the only voter of the metadata, and no other can be added before 'millrace cluster features --set kraft.version=1'";
 const STEP_MS = 1000;

@@ -52,7 +52,7 @@ function leavingNode(leader = 2, replicas = [2]) {
   const leaving = member(2, { state: MemberState.LEAVING });
   apply(group.image, [metadataRecord(memberRecord, 0, member(1)), metadataRecord(memberRecord, 0, leaving)]);
   const asked: string[] = [];
-  const world = { isRunning: true, committedVoters: [{ id: 2 }], nowMs: 0 };
+  const world = { isRunning: true, committedVoters: [{ id: 2 }], nowMs: 0, kraftVersion: 1, leaderId: 5 };
   const ask: AskControl = (api, _, answered) => {
     asked.push(apiName(api.request.apiKey!));
     answered();
@@ -64,7 +64,12 @@ function leavingNode(leader = 2, replicas = [2]) {
     config: resolveNode(''),
     metadata: {
       image,
-      leadership: { leaderId: 5 } as never,
+      get kraftVersion() {
+        return world.kraftVersion;
+      },
+      get leadership() {
+        return { leaderId: world.leaderId } as never;
+      },
       get committedVoters() {
         return world.committedVoters as never;
       },
@@ -195,6 +200,21 @@ suite('a node that leaves', () => {
     const { group, step } = leavingNode();
     group.leadership = { leaderId: 2, isLeader: false };
     assert.deepEqual(step(), [[], MemberState.LEAVING]);
+  });
+
+  test('stays while it may be the voter of a metadata log that names none', () => {
+    const { image, group, world, decommissioning, step, register } = leavingNode();
+    image.removeTopic(image.topicByName('t')!);
+    register(2, true);
+    Object.assign(world, { kraftVersion: 0, committedVoters: [], leaderId: 2 });
+    assert.match(decommissioning.refuse(member(2), group.image)!, /kraft\.version=1/);
+    assert.deepEqual(step(), [[], MemberState.LEAVING]);
+    assert.match(decommissioning.describe(member(2))!, /kraft\.version=1/);
+    world.leaderId = -1;
+    assert.deepEqual(step(), [[], MemberState.LEAVING]);
+    world.leaderId = 1;
+    assert.equal(decommissioning.refuse(member(2), group.image), null);
+    assert.deepEqual(step(), [[], MemberState.LEFT]);
   });
 
   test('must not be the last controller, or have replicas that nobody else can take', () => {
