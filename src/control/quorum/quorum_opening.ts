@@ -55,6 +55,12 @@ export function openMetadataLog(ports: ControlPorts, config: NodeConfig, directo
       advice: 'move them into the log with millrace cluster features --set kraft.version=1, or set the key again',
     });
   }
+  if (files.kraftVersion === 0 && config.joining !== null && files.voters.length === 1) {
+    ports.log.warn('the metadata log does not name its voters, so controllers that join get no vote there', {
+      advice:
+        'run millrace cluster features --set kraft.version=1, or the cluster has no leader while this node is down',
+    });
+  }
   const problem = findForgottenControllers(ports, config, files) ?? findIgnoredVoters(config, files);
   return problem ?? findLostVote(config, directories, files) ?? files;
 }

@@ -8,6 +8,7 @@ import { DiskError } from '../../../src/port/disk.ts';
 import type { LogDir } from '../../../src/log-dirs/log_dirs.ts';
 import { voterOf } from '../../metadata/quorum_log_fixture.ts';
 import { World } from '../../simulation/ports/world.ts';
+import { nodeConfig, roomySettings } from '../../simulation/product.ts';
 import { SeededCluster } from '../../simulation/seeded_cluster.ts';
 import { SimThread } from '../../simulation/ports/sim_thread.ts';
 
@@ -54,4 +55,18 @@ test('a full disk is no reason to replace the files of a quorum', () => {
   match(withRemedy(LogFailure.ofDisk(full), member), /Free some disk space/);
   match(withRemedy(full, member), /ENOSPC\. Free some disk space, and start the node again\.$/);
   match(withRemedy(new DiskError('EIO', 'read', '/ENOSPC'), member), /Damaged files can be replaced/);
+});
+
+test('a static voter that gets seeds warns that it stays the only one', () => {
+  const world = new World(1);
+  const cluster = new SeededCluster(world, { roles: ['broker,controller'], seedCount: 1, lines: [] });
+  const first = cluster.nodes[0]!;
+  const withSeeds = first.config;
+  first.config = nodeConfig(first.host.name, roomySettings);
+  first.start();
+  world.runUntil(() => false, 5000);
+  first.kill();
+  first.config = withSeeds;
+  first.start();
+  ok(world.runUntil(() => first.log.lines.some(({ message }) => /join get no vote/.test(message)), 10_000));
 });
