@@ -84,7 +84,7 @@ export function namedBy(acls: readonly Acl[], choice: AclChoice): Acl[] {
     const keys = new Set(aclsOf(choice).map(aclKey));
     // A permission for a single host would keep the role alive. A denial for one is safer to keep.
     const isForAllHosts = choice.host === undefined && !choice.deny;
-    return acls.filter((acl) => keys.has(aclKey(isForAllHosts ? { ...acl, host: '*' } : acl)));
+    return acls.filter((acl) => keys.has(aclKey(asChosen(isForAllHosts ? { ...acl, host: '*' } : acl))));
   }
   const resources = new Set(resourcesOf(choice).map(resourceKey));
   if (resources.size === 0 && !choice.principal) refuse('name a --principal or a resource, such as a --topic');
@@ -94,8 +94,15 @@ export function namedBy(acls: readonly Acl[], choice: AclChoice): Acl[] {
       admits(choice.host, acl.host) &&
       admits(choice.operation, acl.operation) &&
       acl.permission === (choice.deny ? 'deny' : 'allow') &&
-      (resources.size === 0 ? !choice.prefixed || acl.pattern === 'prefixed' : resources.has(resourceKey(acl))),
+      (resources.size === 0
+        ? !choice.prefixed || acl.pattern === 'prefixed'
+        : resources.has(resourceKey(asChosen(acl)))),
   );
+}
+
+/** Returns the ACL as a choice names it. Some tools give the cluster's name as a prefix, which has the same effect. */
+function asChosen(acl: Acl): Acl {
+  return acl.resourceType === 'cluster' ? { ...acl, ...CLUSTER_RESOURCE } : acl;
 }
 
 function resourcesOf(choice: AclChoice): Resource[] {
