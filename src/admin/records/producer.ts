@@ -295,7 +295,14 @@ async function findTopic(cluster: ClusterClient, name: string, mayCreate: boolea
 }
 
 async function newIdentity(cluster: ClusterClient, topic: string): Promise<ProducerIdentity> {
-  const response = await cluster.askAny(INIT_PRODUCER_ID, { transactionalId: null, transactionTimeoutMs: -1 });
+  const request = { transactionalId: null, transactionTimeoutMs: -1 };
+  let response = await cluster.askAny(INIT_PRODUCER_ID, request);
+  if (response.errorCode === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS) {
+    // Each broker has its own stock of ids, so another one may have some while no controller is active.
+    const { brokers } = await cluster.metadata([]);
+    const asked = brokers.map(async ({ nodeId }) => accepted(await cluster.ask(nodeId, INIT_PRODUCER_ID, request), ''));
+    response = await Promise.any(asked).catch(() => response);
+  }
   // The error names the cluster, but Write on any topic is enough (KIP-679).
   if (response.errorCode === ErrorCode.CLUSTER_AUTHORIZATION_FAILED) throw denialOf(topic, response.errorCode);
   // The usual text of this error blames a coordinator, which a producer without a transactional id does not have.

@@ -23,6 +23,7 @@ async function scripted(...answers: Answer[]) {
     pause: (durationMs: number) => (nowMs += durationMs),
     versionsOf: () => null,
     metadata: () => ({
+      brokers: [],
       topics: [{ name: 't', errorCode: 0, partitions: [{ partitionIndex: 0, leaderId: 1, isrNodes: [1, 2] }] }],
     }),
     askAny: () => ({ errorCode: 0, producerId: ++producerId, producerEpoch: 0 }),
@@ -58,6 +59,17 @@ test('a topic that the brokers do not create is reported with the possible cause
 test('a broker without producer ids is said to wait for the controller', async () => {
   const { cluster } = await scripted();
   Object.assign(cluster, { askAny: () => ({ errorCode: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS }) });
+  await rejects(Producer.open(cluster, 't'), /waits for new ids from the active controller/);
+});
+
+test('a producer takes its id from another broker if the first has none, and waits for no broker that hangs', async () => {
+  const { cluster } = await scripted();
+  const none = { errorCode: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS };
+  const responses = [none, new Promise(() => {}), { errorCode: 0, producerId: 7n, producerEpoch: 0 }];
+  const metadata = { ...(await cluster.metadata(['t'])), brokers: responses.map((_, nodeId) => ({ nodeId })) };
+  Object.assign(cluster, { metadata: () => metadata, askAny: () => none, ask: (nodeId: number) => responses[nodeId] });
+  await Producer.open(cluster, 't');
+  responses.fill(none);
   await rejects(Producer.open(cluster, 't'), /waits for new ids from the active controller/);
 });
 
