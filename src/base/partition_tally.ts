@@ -19,4 +19,15 @@ export class PartitionTally {
   }
 }
 
+/**
+ * Adds up the `fields` of several tallies, given as text. A partition that two of them name counts once, but one that they
+ * only count can count twice.
+ */
+export function joinedTallies(tallies: readonly Readonly<Record<string, string>>[]): Record<string, string> {
+  const names = tallies.flatMap(({ first }) => first!.split(', '));
+  const distinct = [...new Set(names)];
+  const count = tallies.reduce((sum, { partitions }) => sum + Number(partitions), distinct.length - names.length);
+  return { partitions: String(count), first: distinct.slice(0, NAMES_MAX).join(', ') };
+}
+
 const NAMES_MAX = 5;

@@ -1,3 +1,4 @@
+import { joinedTallies } from '../../base/partition_tally.ts';
 import { visibleText } from '../../base/visible_text.ts';
 import type { DescribeStallsResponse } from '../../protocol/schema/millrace/20009_describe_stalls.ts';
 import { listOf } from '../common/text_table.ts';
@@ -13,14 +14,35 @@ export interface ShownStall {
 
 /** Joins equal stalls. The oldest comes first, because it is often the cause of the others. */
 export function shownStalls(stalls: DescribeStallsResponse['stalls']): ShownStall[] {
-  const equal = Map.groupBy(stalls, ({ message, fields }) => JSON.stringify([message, fields]));
-  const shown = [...equal.values()].map((same) => ({
-    nodeIds: [...new Set(same.map(({ nodeId }) => nodeId))].toSorted((one, other) => one - other),
-    message: same[0]!.message,
-    fields: Object.fromEntries(same[0]!.fields.map(({ name, value }) => [name, value])),
-    durationMs: Math.max(...same.map(({ durationMs }) => durationMs)),
+  const ofThreads = stalls.map(({ nodeId, message, fields, durationMs }) => ({
+    nodeIds: [nodeId],
+    message,
+    fields: Object.fromEntries(fields.map(({ name, value }) => [name, value])),
+    durationMs,
   }));
-  return shown.toSorted((one, other) => other.durationMs - one.durationMs);
+  const equal = Map.groupBy(joinShards(ofThreads), ({ message, fields }) => JSON.stringify([message, fields]));
+  return [...equal.values()].map(joined).toSorted((one, other) => other.durationMs - one.durationMs);
+}
+
+/** Joins the stalls of a node that differ only in their partitions, because each shard reports its own. */
+function joinShards(stalls: readonly ShownStall[]): ShownStall[] {
+  const hasTally = ({ fields }: ShownStall): boolean => 'partitions' in fields && 'first' in fields;
+  const causes = Map.groupBy(stalls.filter(hasTally), ({ nodeIds, message, fields }) =>
+    JSON.stringify([nodeIds, message, { ...fields, partitions: '', first: '' }]),
+  );
+  const sums = Array.from(causes.values(), (same) => ({
+    ...joined(same),
+    fields: { ...same[0]!.fields, ...joinedTallies(same.map(({ fields }) => fields)) },
+  }));
+  return [...sums, ...stalls.filter((stall) => !hasTally(stall))];
+}
+
+function joined(same: readonly ShownStall[]): ShownStall {
+  return {
+    ...same[0]!,
+    nodeIds: [...new Set(same.flatMap(({ nodeIds }) => nodeIds))].toSorted((one, other) => one - other),
+    durationMs: Math.max(...same.map(({ durationMs }) => durationMs)),
+  };
 }
 
 /**

@@ -1,4 +1,4 @@
-import { equal } from 'node:assert/strict';
+import { deepEqual, equal } from 'node:assert/strict';
 import { test } from 'node:test';
 import { shownStalls, stallsText } from '../../../src/tools/cluster/stall_text.ts';
 
@@ -29,4 +29,27 @@ A node may not answer either if its disk hangs, or if TLS or the login fails. It
 `,
   );
   equal(stallsText([], 0, []), '');
+});
+
+test('the shards of a node report one cause together, with the sum of their partitions', () => {
+  const stall = (nodeId: number, partitions: number, first: string, leader: number) => ({
+    nodeId,
+    message: 'cannot fetch',
+    fields: Object.entries({ partitions, first, leader }).map(([name, value]) => ({ name, value: String(value) })),
+    durationMs: 1000 * partitions,
+  });
+  const shown = shownStalls([
+    stall(1, 2, 'a-0, a-2', 2),
+    stall(1, 9, 'a-1, a-2, a-5, a-7, a-9', 2),
+    stall(1, 3, 'b-0, b-1, b-2', 4),
+    stall(3, 1, 'a-0', 2),
+  ]);
+  deepEqual(
+    shown.map(({ nodeIds, fields, durationMs }) => [nodeIds, fields, durationMs]),
+    [
+      [[1], { partitions: '10', first: 'a-0, a-2, a-1, a-5, a-7', leader: '2' }, 9000],
+      [[1], { partitions: '3', first: 'b-0, b-1, b-2', leader: '4' }, 3000],
+      [[3], { partitions: '1', first: 'a-0', leader: '2' }, 1000],
+    ],
+  );
 });
