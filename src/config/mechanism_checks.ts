@@ -49,19 +49,24 @@ export function checkServerMechanism(
   }
 }
 
-/** Refuses a file of Java options where it could hide the users of PLAIN, the realm of Kerberos, or a check of tokens. */
+/**
+ * Refuses a file of Java options where it could hide the users of PLAIN, the realm of Kerberos, or a check of tokens.
+ * Returns the variables that it has refused.
+ */
 export function checkJavaOptionFiles(
   environment: Variables,
   { listeners }: NodeConfig,
   findings: ConfigFindings,
-): void {
+): string[] {
   const offered = listeners.flatMap(({ sasl }) => sasl?.mechanisms ?? []);
-  if (!offered.some(({ name }) => ['PLAIN', 'GSSAPI', 'OAUTHBEARER'].includes(name))) return;
-  for (const variable of variablesWithOptionFiles(environment)) {
+  if (!offered.some(({ name }) => ['PLAIN', 'GSSAPI', 'OAUTHBEARER'].includes(name))) return [];
+  const refused = variablesWithOptionFiles(environment);
+  for (const variable of refused) {
     findings.errors.push(
       `${variable} names a file of options that may decide who gets in, but Millrace does not read it; write its options into the variable instead`,
     );
   }
+  return refused;
 }
 
 /** Returns what is wrong with the configs of a login. */

@@ -113,7 +113,8 @@ export function resolveConfig(sources: ConfigSources): ResolvedConfig {
   const node = buildNodeConfig(values, sources.machine, start, findings);
   if (node !== null) checkLockOut(values, node, findings);
   if (node !== null) checkStrimziVariables(sources.environment, node, findings);
-  if (node !== null) checkJavaOptionFiles(sources.environment, node, findings);
+  const refused = node === null ? [] : checkJavaOptionFiles(sources.environment, node, findings);
+  warnOfIgnoredVariables(sources.environment, refused, findings);
   warnOfPrefixes(values, listenerSettings, node, findings);
   if (node !== null) warnOfUnusedLogins(listenerSettings, node, findings);
   for (const entry of written.values()) {
@@ -129,6 +130,21 @@ export function resolveConfig(sources: ConfigSources): ResolvedConfig {
     errors: findings.errors,
     warnings: findings.warnings,
   };
+}
+
+/** Leaves out the variables that stop the start, because these are not ignored. */
+function warnOfIgnoredVariables(
+  environment: ConfigSources['environment'],
+  refused: readonly string[],
+  findings: Findings,
+): void {
+  const { ignored } = readEnvironment({
+    ...environment,
+    ...Object.fromEntries(refused.map((name) => [name, undefined])),
+  });
+  if (ignored.length > 0) {
+    findings.warnings.push(`these variables only affect Apache Kafka's scripts and are ignored: ${ignored.join(', ')}`);
+  }
 }
 
 /** Whether the value must not be shown. */
@@ -154,7 +170,7 @@ function mergeLayers(sources: ConfigSources, findings: Findings): ReadonlyMap<st
   const root = imageRootOf(sources.environment);
   if (root !== null && sources.file === null) checkDefaultFile(root, sources.secrets, findings);
   const lines = sources.file === null ? [] : readFile(sources.file, findings);
-  const { entries, ignored } = readEnvironment(sources.environment);
+  const { entries } = readEnvironment(sources.environment);
   const ofImage = root === null ? [] : asLinesOfFile(entries, findings);
   const providers = readSecretProviders([...lines, ...ofImage], findings);
   const withSecrets = (entry: ConfigEntry): ConfigEntry | [] =>
@@ -166,9 +182,6 @@ function mergeLayers(sources: ConfigSources, findings: Findings): ReadonlyMap<st
   };
   for (const entry of preferLowerCase(lines, findings).flatMap(withSecrets)) put(entry);
   const variables = root === null ? entries : ofImage.flatMap(withSecrets);
-  if (ignored.length > 0) {
-    findings.warnings.push(`these variables only affect Apache Kafka's scripts and are ignored: ${ignored.join(', ')}`);
-  }
   // The variables come in the order of their names, so `…_LOCATION` overrides `…_FILENAME`, and `…_PASSWORD` `…_CREDENTIALS`.
   for (const entry of variables.map((one) => withSecretsOfImage(one, sources.secrets, root ?? ''))) {
     if (typeof entry === 'string') findings.warnings.push(entry);

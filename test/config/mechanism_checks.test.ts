@@ -159,3 +159,14 @@ test('a file of Java options stops a node whose logins could depend on it', () =
   }
   assert.equal(errorsWithOptions('-Da=b@c -Dd="@e @f"'), '');
 });
+
+test('a variable that stops the start is not said to be ignored', () => {
+  const warningsWith = (mechanism: string): string => {
+    const listeners = 'listeners=PLAINTEXT://127.0.0.1:9092,SASL_PLAINTEXT://127.0.0.1:9094';
+    const file = [listeners, KEYS, ISSUER, AUDIENCE, `sasl.enabled.mechanisms=${mechanism}`].join('\n');
+    const environment = { KAFKA_OPTS: '@/options', KAFKA_HEAP_OPTS: '-Xmx1g' };
+    return resolveFile(file, { environment }).warnings.join('\n');
+  };
+  assert.match(warningsWith('OAUTHBEARER'), /ignored: KAFKA_HEAP_OPTS$/m);
+  assert.match(warningsWith('SCRAM-SHA-256'), /ignored: KAFKA_HEAP_OPTS, KAFKA_OPTS$/m);
+});
