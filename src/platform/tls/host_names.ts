@@ -26,6 +26,15 @@ export function isForHost(
   return names.includes(`dns:${name}`) || (hasTrustStore && names.includes(`dns:${name.replace(/^[^.]+\./, '*.')}`));
 }
 
+/** Returns the host names and addresses that all `old` certificates are for, but not all `next` ones. */
+export function lostHosts(old: readonly X509Certificate[], next: readonly X509Certificate[]): string[] {
+  const names = old.flatMap(({ subjectAltName }) => subjectAltName?.split(', ') ?? []);
+  const hosts = new Set(names.flatMap((name) => /^(?:DNS|IP Address):(.+)/.exec(name)?.[1] ?? []));
+  const areFor = (certificates: readonly X509Certificate[], host: string): boolean =>
+    certificates.every((one) => isForHost(one, host, true));
+  return [...hosts].filter((host) => areFor(old, host) && !areFor(next, host));
+}
+
 /**
  * Warns if a certificate of a listener is not for the host that it advertises. A client that refuses a certificate for its
  * names only closes the connection, so this node would not learn why. Blocks.

@@ -4,6 +4,7 @@ import type { Log } from '../../port/log.ts';
 import { withTrustOf, type TlsSettings } from '../../port/tls.ts';
 import { chainOf, isValidNow, pinOf, servesOnly } from './chains.ts';
 import { fitsIntoHandshake, TlsContext } from './context.ts';
+import { lostHosts } from './host_names.ts';
 import { SharedTrust, type TrustReading } from './shared_trust.ts';
 import { stampOf } from './stores.ts';
 import { subjectOf } from './subject.ts';
@@ -131,6 +132,7 @@ export class ReloadingContext {
     this.#warnAtMs = 0;
     if (loaded.lacksServerUsage) this.#log?.error(CONNECTS_ONLY, { subject: subjectOf(loaded.keys[0]!.chain[0]!.raw) });
     if (this.#settings.side === 'server') this.#warnOfSha1(loaded);
+    if (old !== null) this.#warnOfLostHosts(old, loaded);
     const validUntil = loaded.keys[0]?.chain[0]!.validToDate.toISOString() ?? null;
     if (old !== null) this.#log?.info('loaded changed TLS certificates', { validUntil });
   }
@@ -171,6 +173,14 @@ export class ReloadingContext {
       if (!/sha1/i.test(one.signatureAlgorithm ?? '') || one.checkIssued(one)) continue;
       this.#log?.warn(SIGNED_WITH_SHA1, { subject: subjectOf(one.raw) });
     }
+  }
+
+  /** A client that refuses a certificate for its names only closes the connection, so this node would not learn why. */
+  #warnOfLostHosts(old: TlsContext, next: TlsContext): void {
+    if (this.#settings.side !== 'server' || this.#settings.isRenewedByNode === true) return;
+    const ownOf = ({ keys }: TlsContext): X509Certificate[] => keys.map(({ chain }) => chain[0]!);
+    const lost = lostHosts(ownOf(old), ownOf(next));
+    if (lost.length > 0) this.#log?.warn(LACKS_HOSTS, { hosts: lost.join(', ') });
   }
 
   #warnOfExpiry({ keys, trusted }: TlsContext): void {
@@ -248,6 +258,9 @@ const CONNECTS_ONLY =
   'use one that has it, and remove other keys from the key store';
 const SIGNED_WITH_SHA1 =
   'other nodes and clients may refuse a TLS certificate of this node, because it is signed with SHA-1; have it signed with SHA-256';
+const LACKS_HOSTS =
+  'the new TLS certificate lacks hosts of the former one, so clients and nodes that connect to them may refuse it; ' +
+  'if they are still in use, add them to its subjectAltName';
 const AWAIT_RENEWAL = 'the node tries to renew it, and logs why if it cannot';
 const CONTEXTS_MAX = 32;
 const RETRY_MS = 60_000;

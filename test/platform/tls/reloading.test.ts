@@ -224,3 +224,22 @@ test('stores are read as soon as there are file descriptors again', (t) => {
   assert.match(problem as string, /EMFILE/);
   for (const one of [used, unused]) assert.equal((one.current() as TlsContext).trusted!.length, 1);
 });
+
+test('a listener warns if its renewed certificate is no longer for a host', async (t) => {
+  const authority = await createAuthority({ subject: 'CN=Authority', validDays: 99 });
+  const storeFor = async (...hosts: string[]): Promise<string> => {
+    const { key, certificate } = await issueCertificate(authority, { subject: 'CN=node', hosts, validDays: 90 });
+    return key + certificate;
+  };
+  const path = fileWith(t, await storeFor('a.kafka.test', 'localhost', '127.0.0.1', '::1'));
+  const warned: unknown[] = [];
+  const log: Partial<Log> = { info() {}, warn: (_, fields) => void warned.push(fields) };
+  const keys = { path, type: 'PEM', password: null, keyPassword: null } as const;
+  const reloading = new ReloadingContext(settings({ side: 'server', keys }), log as Log);
+  reloading.current();
+  for (const hosts of [['*.kafka.test', 'localhost', '127.0.0.1', '::1'], ['*.kafka.test', '::1'], ['::1']]) {
+    writeFileSync(path, await storeFor(...hosts));
+    reloading.current();
+  }
+  assert.deepEqual(warned, [{ hosts: 'localhost, 127.0.0.1' }, { hosts: '*.kafka.test' }]);
+});
