@@ -10,6 +10,7 @@ import type { Phase } from '../control_phase.ts';
 import type { OwnCertificate } from '../control_ports.ts';
 import type { Foundation } from '../foundation.ts';
 import type { QuorumMember } from '../quorum/quorum_member.ts';
+import { ailmentOfVote } from '../quorum/voter_place.ts';
 import type { ClockCheck } from './clock_check.ts';
 import {
   counted,
@@ -98,8 +99,8 @@ export class OwnCondition {
     const busySinceMs = Math.min(metadata.member.diskBusySinceMs, membershipGroup?.member.diskBusySinceMs ?? Infinity);
     if (nowMs - busySinceMs > OUT_OF_TOUCH_MS) return 'waits for the disk of its metadata log';
     if (!this.#isInQuorums(nowMs)) return 'has no leader of the quorum, or has not caught up with it';
-    const whyNoVote = this.#whyVoteIsUseless();
-    if (whyNoVote !== null) return `cannot vote, because ${whyNoVote}`;
+    const ofVote = ailmentOfVote(this.#config, metadata.log.self, metadata.log.voters);
+    if (ofVote !== null) return ofVote;
     const lostId = this.#lostMemberVote(nowMs);
     if (lostId !== null) return missesVoteOf(lostId);
     const candidate = this.#nextVoter();
@@ -143,27 +144,6 @@ export class OwnCondition {
     const isCurrent = (member: QuorumMember): boolean =>
       isCaughtUp(member) && nowMs - member.currentMs <= OUT_OF_TOUCH_MS;
     return isCurrent(metadata.member) && (membershipGroup === null || isCurrent(membershipGroup.member));
-  }
-
-  /** Returns why this node cannot use the vote that has its id, or null. It follows the leader all the same, and so looks well. */
-  #whyVoteIsUseless(): string | null {
-    const { voters, self } = this.#foundation.metadata.log;
-    const vote = voters.find(({ id }) => id === self.id);
-    if (vote === undefined) return null;
-    if (!this.#config.roles.includes('controller')) {
-      if (!isSameReplica(vote, self)) {
-        return 'it is a broker with the id of a controller; remove the vote only if that controller is gone';
-      }
-      // A member would get its vote back.
-      const remedy =
-        this.#config.joining === null ? 'remove its vote' : `remove it with 'millrace leave --node ${self.id}'`;
-      return `it is no controller; give it that role, or ${remedy}`;
-    }
-    if (!isSameReplica(vote, self)) {
-      return "its vote belongs to another disk; remove and add it with 'millrace cluster voters'";
-    }
-    if (voters.length === 1 || self.endpoints.length > 0) return null;
-    return 'it has no listener for controllers; start it with its former --seeds or controller.listener.names';
   }
 
   /** Returns a node whose vote among the members belongs to a disk that does not follow both quorums, or null. */

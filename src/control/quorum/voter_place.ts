@@ -25,49 +25,45 @@ export class VoterPlace {
     if (voters === this.#voters) return;
     this.#voters = voters;
     this.#stalls.clear(USELESS_VOTE);
-    const { roles, quorum, joining, listeners } = this.#config;
-    const known = voters.find(({ id }) => id === this.#self.id);
-    const removal = `millrace cluster voters remove ${this.#self.id}`;
-    const addition = `millrace cluster voters add ${this.#self.id} --listener NAME://HOST:PORT`;
-    if (!roles.includes('controller')) {
-      if (known === undefined) return;
-      if (!isSameReplica(known, this.#self)) {
-        return this.#warn('this broker has the id of a voting controller with another disk', {
-          advice: `if that controller runs, keep its vote, and drain this broker to one with an id of its own; otherwise use ${removal}`,
-        });
-      }
-      this.#warn('this broker is a voter of the metadata quorum, but cannot vote, because it is no controller', {
-        advice:
-          joining === null
-            ? `remove the vote with ${removal}`
-            : `give it that role, or remove it with millrace leave --node ${this.#self.id}`,
-      });
-      return;
-    }
-    const isVoter = known !== undefined && isSameReplica(known, this.#self);
-    if (isVoter && voters.length > 1 && !listeners.some(({ isController }) => isController)) {
-      return this.#warn('this voter can neither vote nor lead, because it has no listener for controllers', {
-        advice: 'start it with its former --seeds or controller.listener.names before another controller stops',
-      });
-    }
+    const { roles, quorum, joining } = this.#config;
+    const lacksVote = roles.includes('controller') && !voters.some((voter) => isSameReplica(voter, this.#self));
     // These controllers become voters without a command.
-    if (quorum.joinsItself || joining !== null || isVoter) return;
-    if (known === undefined) {
+    if (lacksVote && (quorum.joinsItself || joining !== null)) return;
+    const ailment = ailmentOfVote(this.#config, this.#self, voters);
+    if (ailment !== null) {
+      this.#log.warn(`this node ${ailment}`);
+      this.#stalls.show(USELESS_VOTE, `this node ${ailment}`);
+    } else if (lacksVote) {
       this.#log.info('this controller is no voter of the metadata quorum', {
-        advice: `make it one with ${addition}`,
-      });
-    } else {
-      this.#warn('the vote of this controller belongs to another disk', {
-        advice: `if that disk is lost, use ${removal}, and then ${addition}`,
+        advice: `make it one with ${addition(this.#self.id)}`,
       });
     }
-  }
-
-  /** The node follows the leader all the same, so without a stall the status would look healthy. */
-  #warn(message: string, fields: { readonly advice: string }): void {
-    this.#log.warn(message, fields);
-    this.#stalls.show(USELESS_VOTE, message, fields);
   }
 }
+
+/**
+ * Returns why a node cannot use the vote that has its id, in words that follow "node 1", or null. The node follows the leader all
+ * the same, and so looks well.
+ */
+export function ailmentOfVote(config: PlaceConfig, self: ReplicaKey, voters: readonly ReplicaKey[]): string | null {
+  const vote = voters.find(({ id }) => id === self.id);
+  if (vote === undefined) return null;
+  const removal = `'millrace cluster voters remove ${self.id}'`;
+  if (!config.roles.includes('controller')) {
+    if (!isSameReplica(vote, self)) {
+      return `is a broker with the id of a voter; if that controller runs, keep its vote, and drain this broker to one with an id of its own; otherwise run ${removal}`;
+    }
+    // A member would get its vote back.
+    const remedy = config.joining === null ? removal : `'millrace leave --node ${self.id}'`;
+    return `is a voter of the metadata, but cannot vote, because it is no controller; give it that role, or remove it with ${remedy}`;
+  }
+  if (!isSameReplica(vote, self)) {
+    return `cannot vote, because its vote belongs to another disk; if that disk is lost, run ${removal}, and then '${addition(self.id)}'`;
+  }
+  if (voters.length === 1 || config.listeners.some(({ isController }) => isController)) return null;
+  return 'cannot vote, because it has no listener for controllers; start it with its former --seeds or controller.listener.names before another controller stops';
+}
+
+const addition = (nodeId: number): string => `millrace cluster voters add ${nodeId} --listener NAME://HOST:PORT`;
 
 const USELESS_VOTE = 'useless vote';

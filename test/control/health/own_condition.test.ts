@@ -20,7 +20,7 @@ function conditionOf(
     diskBusySinceMs = Infinity,
     directoryId = 'old',
     role = 'controller',
-    endpoints = [{ name: 'CONTROLLER' }],
+    listeners = [{ isController: true }],
     memberVote = { id: 3, directoryId: 'old' },
     observers = [] as object[],
     memberFetchMs = 0,
@@ -31,7 +31,7 @@ function conditionOf(
 ): OwnCondition {
   const files = {
     kraftVersion: 1,
-    self: { id: nodeId, directoryId, endpoints },
+    self: { id: nodeId, directoryId },
     voters: idsTo(voters).map((id) => ({ id, directoryId: 'old' })),
   };
   const progress = [{ replica: memberVote, lastFetchMs: memberFetchMs }];
@@ -70,6 +70,7 @@ function conditionOf(
     {
       nodeId,
       roles: [role],
+      listeners,
       quorum: { votersTarget },
       joining: { seeds: idsTo(seeds) },
     } as unknown as NodeConfig,
@@ -132,8 +133,8 @@ test('a restart waits for a leader whose sync hangs', () => {
 });
 
 test('a restart waits while one of several voters has no listener for controllers', () => {
-  match(ailmentOf(2, 3, { endpoints: [] }), /^cannot vote, because it has no listener for controllers/);
-  equal(ailmentOf(1, 1, { voters: 1, members: 1, endpoints: [] }), '');
+  match(ailmentOf(2, 3, { listeners: [] }), /^cannot vote, because it has no listener for controllers/);
+  equal(ailmentOf(1, 1, { voters: 1, members: 1, listeners: [] }), '');
 });
 
 test('a restart waits while a vote among the members belongs to a lost disk', () => {
@@ -162,7 +163,7 @@ test('a restart waits for a voter among the members that has no vote on the meta
 
 test('a restart waits for a node that follows, but cannot use its vote', () => {
   match(ailmentOf(3, 3, { directoryId: 'new' }), /^cannot vote, because its vote belongs to another disk/);
-  match(ailmentOf(3, 3, { role: 'broker' }), /^cannot vote, because it is no controller.*millrace leave/);
+  match(ailmentOf(3, 3, { role: 'broker' }), /^is a voter .* cannot vote, because it is no controller.*millrace leave/);
   equal(ailmentOf(4, 3, { directoryId: 'new' }), '');
   equal(ailmentOf(4, 3, { role: 'broker' }), '');
 });
@@ -182,5 +183,5 @@ test('the stall of a lost vote names its node without the fields', () => {
 });
 
 test('a broker does not take the vote of another disk for its own', () => {
-  match(ailmentOf(3, 3, { role: 'broker', directoryId: 'new' }), /only if that controller is gone/);
+  match(ailmentOf(3, 3, { role: 'broker', directoryId: 'new' }), /if that controller runs, keep its vote/);
 });
