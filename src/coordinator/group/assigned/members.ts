@@ -30,6 +30,7 @@ import {
   UNKNOWN_MEMBER,
   type Rejection,
 } from './rejections.ts';
+import { Reminders } from './reminders.ts';
 import { Sessions, type SessionsOptions } from './sessions.ts';
 import { Targets, type TargetsOptions } from './targets.ts';
 
@@ -54,6 +55,7 @@ export class Members<Member extends AssignedMember, Group extends AssignedGroup<
   readonly sessions: Sessions<Group>;
   readonly targets: Targets<Group>;
   readonly confirmations = new Confirmations();
+  readonly reminders: Reminders;
   readonly #options: MembersOptions;
   readonly #rules: GroupRules<Group>;
   readonly #history: RebalanceHistory;
@@ -66,6 +68,7 @@ export class Members<Member extends AssignedMember, Group extends AssignedGroup<
     this.#options = options;
     this.#rules = rules;
     this.#history = new RebalanceHistory(options.log);
+    this.reminders = new Reminders(options.clock, this.confirmations);
     this.targets = new Targets(options, rules);
     this.sessions = new Sessions(options, rules, this.#history, (group, memberIds, reason) =>
       this.remove(group, memberIds, reason),

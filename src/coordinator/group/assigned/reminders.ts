@@ -1,5 +1,6 @@
 import type { Clock } from '../../../port/clock.ts';
 import type { CurrentAssignment } from './assignment.ts';
+import type { Confirmations } from './confirmations.ts';
 
 interface Doubt {
   sinceMs: number;
@@ -13,15 +14,28 @@ interface Doubt {
  */
 export class Reminders {
   readonly #clock: Clock;
+  readonly #confirmations: Confirmations;
   /** Null once no reminder is needed. A loaded assignment has no entry at first. */
   readonly #doubts = new WeakMap<CurrentAssignment, Doubt | null>();
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, confirmations: Confirmations) {
     this.#clock = clock;
+    this.#confirmations = confirmations;
   }
 
-  /** Whether a member whose partitions have not changed has left them unconfirmed for this long. The caller then sends them. */
-  isDue(before: CurrentAssignment, now: CurrentAssignment, patienceMs: number): boolean {
+  /**
+   * Whether the response must list the member's partitions. The caller then sends them. A member that does not confirm them gets
+   * them again after two heartbeat intervals.
+   *
+   * @param isNews whether they have changed, or the request shows that the member may have missed them
+   */
+  mustSend(before: CurrentAssignment, now: CurrentAssignment, isNews: boolean, heartbeatIntervalMs: number): boolean {
+    if (this.#confirmations.isConfirmed(now)) return isNews;
+    if (isNews) this.#doubts.set(now, { sinceMs: this.#clock.monotonicMs(), isLoaded: false });
+    return isNews || this.#isDue(before, now, 2 * heartbeatIntervalMs);
+  }
+
+  #isDue(before: CurrentAssignment, now: CurrentAssignment, patienceMs: number): boolean {
     const known = this.#doubts.get(before);
     if (known === null) {
       this.#doubts.set(now, null);
@@ -33,9 +47,5 @@ export class Reminders {
     if (isDue) doubt.sinceMs = nowMs;
     this.#doubts.set(now, isDue && doubt.isLoaded ? null : doubt);
     return isDue;
-  }
-
-  sent(current: CurrentAssignment): void {
-    this.#doubts.set(current, { sinceMs: this.#clock.monotonicMs(), isLoaded: false });
   }
 }

@@ -20,7 +20,6 @@ import {
 import { Descriptions, notFound } from '../assigned/descriptions.ts';
 import { Members, type MembersOptions } from '../assigned/members.ts';
 import { DROPPED_UNCONFIRMED, rejection, REPORT_NEEDED, type Rejection } from '../assigned/rejections.ts';
-import { Reminders } from '../assigned/reminders.ts';
 import { causeWithoutMember, type Cause } from '../rebalance_history.ts';
 import { describedConsumers, type DescribedConsumers } from './consumer_description.ts';
 import type { ConsumerGroup } from './consumer_group.ts';
@@ -52,7 +51,6 @@ export class ConsumerGroups {
   readonly members: Members<ConsumerMember, ConsumerGroup>;
   readonly #options: ConsumerGroupsOptions;
   readonly #expressions: Expressions;
-  readonly #reminders: Reminders;
   readonly #dropped: DroppedTopics;
   /** The revoked partitions of members whose last report was ignored. Not every client sends another by itself. */
   readonly #lackingReport = new WeakSet<HeldPartitions>();
@@ -65,7 +63,6 @@ export class ConsumerGroups {
   constructor(options: ConsumerGroupsOptions) {
     this.#options = options;
     this.#descriptions = new Descriptions(options.writes);
-    this.#reminders = new Reminders(options.clock);
     this.#expressions = new Expressions(options, (group, cause) => {
       this.members.noteCause(group, cause);
       this.#storeHash(group, null);
@@ -227,16 +224,14 @@ export class ConsumerGroups {
     const current = group.currentOf(memberId);
     const { epoch, assigned } = current;
     const { heartbeatIntervalMs } = this.#options.cluster.consumerSettings(group.id);
-    const mustSend = assigned !== before.assigned || memberEpoch !== before.epoch || isComplete(request);
-    const isConfirmed = this.members.confirmations.isConfirmed(current);
-    if (mustSend && !isConfirmed) this.#reminders.sent(current);
-    const knowsAssignment =
-      !mustSend && (isConfirmed || !this.#reminders.isDue(before, current, 2 * heartbeatIntervalMs));
-    if (!mustSend && !knowsAssignment) {
+    const isNews = assigned !== before.assigned || memberEpoch !== before.epoch || isComplete(request);
+    const mustSend = this.members.reminders.mustSend(before, current, isNews, heartbeatIntervalMs);
+    // A member that only owes its report needs an error, not a reminder.
+    if (mustSend && !isNews) {
       const member = group.members.get(memberId)!;
       if (this.#lackingReport.delete(current.revoked) || this.#reportedEarly.delete(member)) return REPORT_NEEDED;
     }
-    const assignment = knowsAssignment ? null : { topicPartitions: byTopicId(partitionsOf(assigned)) };
+    const assignment = mustSend ? { topicPartitions: byTopicId(partitionsOf(assigned)) } : null;
     return success(memberId, epoch, heartbeatIntervalMs, assignment);
   }
 

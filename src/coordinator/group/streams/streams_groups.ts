@@ -23,7 +23,6 @@ import { Descriptions, notFound } from '../assigned/descriptions.ts';
 import { Members, type MembersOptions } from '../assigned/members.ts';
 import { assignedRecord, type AssignedRecord } from '../assigned/record_kind.ts';
 import { lackOfMemory, rejection, type Rejection } from '../assigned/rejections.ts';
-import { Reminders } from '../assigned/reminders.ts';
 import { partitionsFrom } from '../assigned/stored_partitions.ts';
 import type { GroupCluster, TopicCreator } from '../group_cluster.ts';
 import type { Conversions } from '../migration/conversions.ts';
@@ -73,7 +72,6 @@ export class StreamsGroups {
   readonly #options: StreamsGroupsOptions;
   readonly #layouts: Layouts;
   readonly #endpoints: Endpoints;
-  readonly #reminders: Reminders;
   readonly #askedForReport = new WeakSet<CurrentAssignment>();
   readonly #descriptions: Descriptions<StreamsDescription>;
 
@@ -83,7 +81,6 @@ export class StreamsGroups {
     this.#descriptions = new Descriptions(options.writes);
     this.#layouts = new Layouts(cluster, topics);
     this.#endpoints = new Endpoints(options);
-    this.#reminders = new Reminders(options.clock);
     this.members = new Members<StreamsMember, StreamsGroup>(options, {
       settings: (groupId) => cluster.streamsSettings(groupId),
       assign: (group) =>
@@ -177,14 +174,14 @@ export class StreamsGroups {
     this.#noteShutdown(group, request, client);
     if (request.memberEpoch === MemberEpoch.joining) this.#askedForReport.delete(before);
     if (reported === null && this.#asksForReport(group, memberId, before)) return TASKS_NEEDED;
-    const { epoch, assigned } = group.currentOf(memberId);
-    const hasChanged = assigned !== before.assigned;
+    const current = group.currentOf(memberId);
+    const hasChanged = current.assigned !== before.assigned;
     if (hasChanged && group.members.get(memberId)!.userEndpoint !== null) group.endpointChanges++;
     const directory = this.#endpoints.directory(group, layout, request.endpointInformationEpoch);
     const response: Response = {
       errorCode: ErrorCode.NONE,
       memberId,
-      memberEpoch: epoch,
+      memberEpoch: current.epoch,
       heartbeatIntervalMs: settings.heartbeatIntervalMs,
       acceptableRecoveryLagLegacy: 0,
       taskOffsetIntervalMs: settings.taskOffsetIntervalMs,
@@ -194,17 +191,9 @@ export class StreamsGroups {
       endpointInformationEpoch: directory.epoch,
       partitionsByUserEndpoint: directory.served,
     };
-    return this.#needsTasks(beat, before, reported) ? { ...response, ...taskLists(partitionsOf(assigned)) } : response;
-  }
-
-  /** Whether the member's tasks have changed since `before`, or it may have missed them. The caller then sends them. */
-  #needsTasks({ request, group, settings }: Beat, before: CurrentAssignment, reported: Reported): boolean {
-    const current = group.currentOf(request.memberId);
-    const mustSend = current.assigned !== before.assigned || mayHaveMissed(before, request.memberEpoch, reported);
-    if (this.members.confirmations.isConfirmed(current)) return mustSend;
-    if (mustSend) this.#reminders.sent(current);
-    // The tasks may have gone out in the response to a heartbeat that the client no longer waited for.
-    return mustSend || this.#reminders.isDue(before, current, 2 * settings.heartbeatIntervalMs);
+    const isNews = hasChanged || mayHaveMissed(before, request.memberEpoch, reported);
+    const mustSend = this.members.reminders.mustSend(before, current, isNews, settings.heartbeatIntervalMs);
+    return mustSend ? { ...response, ...taskLists(partitionsOf(current.assigned)) } : response;
   }
 
   /**
