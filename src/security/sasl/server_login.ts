@@ -110,8 +110,7 @@ export class ServerLogin {
   refusal(apiKey: number, nowMs: number, wallMs: number, frameBytes: number): string | null {
     if (this.#stage === 'complete') {
       if (!hasExpired(this.#loggedIn, nowMs, wallMs)) return null;
-      if (apiKey !== ApiKey.SaslHandshake)
-        return 'its SASL session has expired, and the client has not logged in again';
+      if (apiKey !== ApiKey.SaslHandshake) return EXPIRED;
       // An error in the response would be fatal to many clients.
       return this.#isTooEarly(nowMs) ? TOO_EARLY : null;
     }
@@ -331,6 +330,7 @@ const LINGER_MS = 250;
 const JAVA_GAP_MS = 50;
 /** Re-authentications of one connection are at least this far apart. */
 const REAUTHENTICATION_MS_MIN = 1000;
+const EXPIRED = 'its SASL session has expired, and the client has not logged in again';
 const TOO_EARLY =
   'the client logs in again within a second; let it renew its token earlier, or give it longer sessions';
 /** Clients convert the lifetime to nanoseconds or set a timer for it, which can overflow (KAFKA-14604). */
