@@ -266,7 +266,9 @@ function rejectionOfClientMetrics(entries: ReadonlyMap<string, string>): ConfigR
     const value = parseConfigValue(findClientMetricsConfig('interval.ms')!, interval);
     if (value instanceof InvalidValue || (value as number) < PUSH_MS_MIN || (value as number) > PUSH_MS_MAX) {
       const range = `interval must be between ${PUSH_MS_MIN} and ${PUSH_MS_MAX} (1 hour)`;
-      return invalidRequest(`Invalid value ${quoted(interval)} for interval.ms, ${range}`);
+      const message = `Invalid value ${quoted(interval)} for interval.ms, ${range}`;
+      // As in Kafka, only a number out of range makes the request invalid.
+      return value instanceof InvalidValue ? invalidConfig(message) : invalidRequest(message);
     }
   }
   for (const pattern of (entries.get('match') ?? '').split(',')) {

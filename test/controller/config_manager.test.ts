@@ -299,6 +299,7 @@ suite('configs of groups and client metrics subscriptions', () => {
       [ErrorCode.INVALID_REQUEST, 's', set('x', '1')],
       [ErrorCode.INVALID_REQUEST, 's', set('interval.ms', '99')],
       [ErrorCode.INVALID_REQUEST, 's', set('interval.ms', '3600001')],
+      [ErrorCode.INVALID_CONFIG, 's', set('interval.ms', '1s')],
       [ErrorCode.INVALID_CONFIG, 's', set('match', 'client_id')],
       [ErrorCode.INVALID_CONFIG, 's', set('match', 'colour=red')],
       [ErrorCode.INVALID_CONFIG, 's', set('match', 'client_id=(')],
