@@ -33,9 +33,11 @@ export interface OffsetCleanupOptions {
 export class OffsetCleanup {
   readonly #options: OffsetCleanupOptions;
   readonly #next: Deadline;
+  readonly #retry: Deadline;
   readonly #loadedMs: number;
   /** Deleted topics that the next sweep must look for. Null if it must look at all offsets. */
   #unswept: Set<string> | null = null;
+  #retryMs = RETRY_MS_MIN;
   #isSweeping = false;
   #isStopped = false;
 
@@ -43,6 +45,7 @@ export class OffsetCleanup {
     this.#options = options;
     this.#loadedMs = options.clock.wallMs();
     this.#next = options.deadlines.create(() => this.#check());
+    this.#retry = options.deadlines.create(() => this.#sweep());
   }
 
   /**
@@ -57,6 +60,7 @@ export class OffsetCleanup {
   stop(): void {
     this.#isStopped = true;
     this.#next.close();
+    this.#retry.close();
   }
 
   /** Removes the offsets of topics that were added to `deletedTopics`. */
@@ -95,13 +99,21 @@ export class OffsetCleanup {
       this.#removalOfDeletedTopics(names, () => (isPostponed = true)),
       (isDone) => {
         this.#isSweeping = false;
-        if (!isDone || isPostponed) this.#unswept = null;
+        if (!isDone || isPostponed) this.#sweepAgainLater();
         else {
+          this.#retryMs = RETRY_MS_MIN;
           for (const name of covered) if (this.#unswept?.has(name) === false) deletedTopics.delete(name);
           this.#sweep();
         }
       },
     );
+  }
+
+  /** Only this coordinator knows that offsets without a topic id are those of a former topic. So it tries again soon. */
+  #sweepAgainLater(): void {
+    this.#unswept = null;
+    this.#retry.set(this.#options.clock.monotonicMs() + this.#retryMs);
+    this.#retryMs = Math.min(2 * this.#retryMs, RETRY_MS_MAX);
   }
 
   *#removalOfDeletedTopics(names: ReadonlySet<string> | null, postpone: () => void): BulkJob<GroupRecord> {
@@ -142,9 +154,7 @@ export class OffsetCleanup {
     this.#next.set(this.#options.clock.monotonicMs() + this.#options.checkIntervalMs);
   }
 
-  /** Also repeats a sweep that has failed. */
   #check(): void {
-    this.#sweep();
     this.#run(this.#removalOfExpired(), () => this.#scheduleNext());
   }
 
@@ -256,6 +266,9 @@ function abandonedMs(group: Group, loadedMs: number): number {
  * time such offsets might never expire.
  */
 const SUBSCRIBER_GRACE_MS = 24 * 60 * 60 * 1000;
+/** A repeated sweep looks at all offsets, so the attempts become rarer. */
+const RETRY_MS_MIN = 1000;
+const RETRY_MS_MAX = 30_000;
 const EXPIRED =
   'offsets of a group expired: nothing was committed within offsets.retention.minutes, or within a retention time that the client has set';
 /** Topics that the line about expired offsets names. */

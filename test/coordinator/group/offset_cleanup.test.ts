@@ -240,8 +240,22 @@ test('if the log refuses to remove the offsets of a deleted topic, they are remo
   groups.log.refuseNext(ErrorCode.NOT_ENOUGH_REPLICAS);
   groups.holdsAppends = false;
   deepEqual(groups.fetched(), { ...offsets, 'payments-0': 9 });
-  groups.pass(600_000);
+  groups.pass(1000);
   deepEqual(groups.fetched(), offsets);
+});
+
+test('a removal that fails again and again is repeated less often, but at least every 30 s', () => {
+  const groups = new GroupMachine(config);
+  groups.commit({ 0: 5 });
+  const { batchBytesMax } = groups.log;
+  groups.log.batchBytesMax = 0;
+  groups.deleteTopics(TOPIC);
+  groups.pass(121_000);
+  // At once, and after 1, 3, 7, 15, 31, 61, 91 and 121 s.
+  equal(groups.lines.filter(({ message }) => message.startsWith('offsets could not be removed')).length, 9);
+  groups.log.batchBytesMax = batchBytesMax;
+  groups.pass(30_000);
+  deepEqual(groups.fetched(), {});
 });
 
 test('an old offset does not reach the new topic if its removal is in flight during the deletion, and is refused', () => {
@@ -256,7 +270,7 @@ test('an old offset does not reach the new topic if its removal is in flight dur
   log.refuseNext(ErrorCode.KAFKA_STORAGE_ERROR);
   groups.holdsAppends = false;
   deepEqual([inFlight, groups.fetched(true)], [{}, {}]);
-  groups.pass(600_000);
+  groups.pass(1000);
   deepEqual(groups.restarted().fetched(), {});
 });
 
@@ -287,7 +301,7 @@ test('an old offset in an open transaction does not reach the new topic when a n
   groups.writeMarker(5, false);
   groups.writeMarker(9, true);
   deepEqual(groups.fetched(), {});
-  groups.pass(600_000);
+  groups.pass(30_000);
   deepEqual(groups.restarted().fetched(), {});
 });
 
