@@ -25,9 +25,13 @@ export class BulkWrites<Record> {
     this.#records = records;
   }
 
-  /** `settled` gets NONE when all records are committed. The first error ends the job. */
+  /** `settled` gets NONE when all records are committed. The first error ends the job, even before this returns. */
   run(job: BulkJob<Record>, settled: Settled): void {
     this.#running.set(job, settled);
+    // The caller has relied on the writes in flight, and these can be reverted before the first step.
+    this.#records.afterWrites((errorCode) => {
+      if (errorCode !== ErrorCode.NONE) this.#end(job, errorCode);
+    });
     this.#continue(job);
   }
 

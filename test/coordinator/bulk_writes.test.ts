@@ -1,6 +1,7 @@
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '../../src/protocol/errors.ts';
+import { ConsumerMachine } from './group/consumer/consumer_machine.ts';
 import { GROUP, GroupMachine } from './machine.ts';
 
 const OFFSETS = 5_000;
@@ -70,6 +71,22 @@ test('a deletion ends with the first refused step, or with the leadership', () =
   groups.resign();
   groups.turn();
   deepEqual([interrupted.answer!.results[0]!.errorCode, groups.log.waiting], [ErrorCode.NOT_COORDINATOR, []]);
+});
+
+test('a group is not deleted if its last member comes back by a revert before the first step', (t) => {
+  const groups = new ConsumerMachine();
+  groups.commit({ 0: 5 });
+  groups.start('job');
+  groups.settle();
+  groups.holdsAppends = true;
+  groups.send({ memberId: 'job', memberEpoch: -1 });
+  // Other long work uses up the turn.
+  t.mock.method(groups, 'turn', () => {}, { times: 1 });
+  const deleted = groups.deleteGroup();
+  groups.log.refuseNext(ErrorCode.KAFKA_STORAGE_ERROR);
+  groups.holdsAppends = false;
+  groups.turn();
+  deepEqual([deleted.answer!.results[0]!.errorCode, groups.fetched()], [ErrorCode.NOT_COORDINATOR, { 'orders-0': 5 }]);
 });
 
 test('a topic that is deleted again between two steps loses its new offsets too, and a third one keeps them', () => {
