@@ -229,7 +229,11 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
     const { saveFailure } = member.driver;
     if (saveFailure !== null) return `waiting until the vote of this node can be stored: ${saveFailure}`;
     if (member.isSoleVoter && !this.#options.config.roles.includes('controller')) {
-      return 'no leader can be elected, because this node is the only voter and is not a controller; add controller to process.roles';
+      // A former controller and a broker that has once started without its start file have the same kind of log.
+      return (
+        'no leader can be elected, because this node is the only voter and is not a controller; if other nodes lead its ' +
+        'cluster, it has begun a second history, so stop it and run millrace quorum rejoin; otherwise add controller to process.roles'
+      );
     }
     if (member.isLed) return `reading the metadata from controller ${this.leadership.leaderId}`;
     const { disagreement, knowsOfElection } = member.consensus;

@@ -307,20 +307,24 @@ for (const hasState of [true, false]) {
   });
 }
 
-test('a new broker that has led a cluster without its start file is told to rejoin', () => {
-  const controllers = new Controllers(1, 3, 1, { observerRole: 'broker', namesVoters: false });
-  const broker = controllers.nodes.all[3]!;
-  const { config } = broker;
-  const quorum = { ...config.quorum, hasStaticVoters: false, isOnlyMember: true, voters: [], bootstrapServers: [] };
-  broker.config = { ...config, roles: ['broker', 'controller'], quorum };
-  broker.start();
-  controllers.until(() => broker.state === 'up' && controllers.metadataOf(broker).isKnown);
-  broker.kill();
-  broker.config = config;
-  broker.start();
-  controllers.until(() => broker.state === 'down');
-  assert.match(broker.exits.at(-1)!.reason, /run millrace quorum rejoin/);
-});
+for (const voterCount of [1, 3]) {
+  test(`a new broker that has led a cluster without its start file is told to rejoin, with a quorum of ${voterCount}`, () => {
+    const controllers = new Controllers(1, voterCount, 1, { observerRole: 'broker', namesVoters: false });
+    const broker = controllers.nodes.all[voterCount]!;
+    const { config } = broker;
+    const quorum = { ...config.quorum, hasStaticVoters: false, isOnlyMember: true, voters: [], bootstrapServers: [] };
+    broker.config = { ...config, roles: ['broker', 'controller'], quorum };
+    broker.start();
+    controllers.until(() => broker.state === 'up' && controllers.metadataOf(broker).isKnown);
+    broker.kill();
+    broker.config = config;
+    broker.start();
+    controllers.wait(10_000);
+    assert.equal(broker.state, voterCount === 1 ? 'up' : 'down');
+    const advice = voterCount === 1 ? controllers.metadataOf(broker).describeWait(10_000) : broker.exits.at(-1)!.reason;
+    assert.match(advice, /run millrace quorum rejoin/);
+  });
+}
 
 test('controllers that were all formatted to join a cluster say that there is none', () => {
   const controllers = new Controllers(1, 0, 3);
