@@ -178,6 +178,17 @@ test('quorum recover does not mention controller.quorum.voters to a node with se
   deepEqual([code, said.includes('controller.quorum.voters')], [0, false]);
 });
 
+test('quorum recover says that a former only voter must rejoin before it starts', async () => {
+  const warns = async (kraftVersion: number, ids: readonly number[]): Promise<boolean> => {
+    const path = stoppedNode({ configured: { kraftVersion, voters: ids.map((id) => voterOf(id)) } });
+    const { code, said } = await run(['recover', '-d', path, '--yes']);
+    equal(code, 0);
+    return said.includes('was the only voter');
+  };
+  deepEqual([await warns(1, [2]), await warns(0, [])], [true, true]);
+  deepEqual([await warns(1, [1]), await warns(1, [2, 3, 4])], [false, false]);
+});
+
 test('quorum rejoin warns the only voter', async () => {
   const path = stoppedNode();
   equal((await run(['rejoin', '-d', path, '--dry-run'])).complained, '');
