@@ -5,6 +5,7 @@ import type { TlsSettings } from '../../port/tls.ts';
 import { lateTls } from '../late_modules.ts';
 import { hostNamesOf } from './peers.ts';
 import { readKeys } from './stores.ts';
+import { commonNamesOf } from './subject.ts';
 
 /**
  * Returns whether a certificate is for a host. Node refuses two kinds of names that Java accepts, and that containers have:
@@ -26,13 +27,27 @@ export function isForHost(
   return names.includes(`dns:${name}`) || (hasTrustStore && names.includes(`dns:${name.replace(/^[^.]+\./, '*.')}`));
 }
 
-/** Returns the host names and addresses that all `old` certificates are for, but not all `next` ones. */
+/** Returns the first few host names and addresses that all `old` certificates are for, but not all `next` ones. */
 export function lostHosts(old: readonly X509Certificate[], next: readonly X509Certificate[]): string[] {
-  const names = old.flatMap(({ subjectAltName }) => subjectAltName?.split(', ') ?? []);
-  const hosts = new Set(names.flatMap((name) => /^(?:DNS|IP Address):(.+)/.exec(name)?.[1] ?? []));
+  // `isForHost` reads all names of a certificate. Asked for each of 500 hosts, it would block the thread for 0.3 s.
+  const listed = next.map((one) => new Set(listedHosts(one)));
   const areFor = (certificates: readonly X509Certificate[], host: string): boolean =>
     certificates.every((one) => isForHost(one, host, true));
-  return [...hosts].filter((host) => areFor(old, host) && !areFor(next, host));
+  // In a certificate without DNS names, the common name is the host.
+  const commonNames = old.flatMap(({ raw }) => commonNamesOf(raw)).filter((name) => /^[\w*.-]+$/.test(name));
+  return new Set([...old.flatMap(listedHosts), ...commonNames])
+    .values()
+    .filter((host) => !listed.every((hosts) => hosts.has(host)) && !areFor(next, host) && areFor(old, host))
+    .take(LOST_HOSTS_MAX)
+    .toArray();
+}
+
+function listedHosts({ subjectAltName = '' }: X509Certificate): string[] {
+  return subjectAltName.split(', ').flatMap((name) => {
+    const [, kind, host = ''] = /^(DNS|IP Address):(.+)/.exec(name) ?? [];
+    // Clients ignore an address that is listed as a DNS name.
+    return kind === (isIP(host) === 0 ? 'DNS' : 'IP Address') ? host : [];
+  });
 }
 
 /**
@@ -57,3 +72,5 @@ export function warnOfUnnamedHost(
     advice: 'correct advertised.listeners, or add the host to the subjectAltName of the certificate',
   });
 }
+
+const LOST_HOSTS_MAX = 10;

@@ -10,6 +10,7 @@ import { HandshakeQueue } from '../../../src/platform/network/handshake_queue.ts
 import { TlsAcceptor } from '../../../src/platform/network/tls_acceptor.ts';
 import { createAuthority, issueCertificate } from '../../../src/platform/tls/certificates.ts';
 import type { TlsContext } from '../../../src/platform/tls/context.ts';
+import { lostHosts } from '../../../src/platform/tls/host_names.ts';
 import { certificateFromDer } from '../../../src/platform/tls/pem.ts';
 import { ReloadingContext, validityProblem } from '../../../src/platform/tls/reloading.ts';
 import type { Log } from '../../../src/port/log.ts';
@@ -242,4 +243,17 @@ test('a listener warns if its renewed certificate is no longer for a host', asyn
     reloading.current();
   }
   assert.deepEqual(warned, [{ hosts: 'localhost, 127.0.0.1' }, { hosts: '*.kafka.test' }]);
+});
+
+test('a common name can be a lost host, and a long list of hosts is cut', async () => {
+  const authority = await createAuthority({ subject: 'CN=Authority', validDays: 99 });
+  const issued = async (subject: string, ...hosts: string[]): Promise<X509Certificate[]> => [
+    new X509Certificate((await issueCertificate(authority, { subject, hosts, validDays: 90 })).certificate),
+  ];
+  const named = await issued('CN=kafka.test', 'other.test');
+  assert.deepEqual(lostHosts(await issued('CN=kafka.test'), named), ['kafka.test']);
+  assert.deepEqual(lostHosts(await issued('CN=My Broker'), named), []);
+  assert.deepEqual(lostHosts(named, await issued('CN=node', 'other.test')), []);
+  const many = Array.from({ length: 50 }, (_, at) => `node-${at}.test`);
+  assert.deepEqual(lostHosts(await issued('CN=node', ...many), named), many.slice(0, 10));
 });
