@@ -9,6 +9,14 @@ export function coversAddress({ host }: Acl, address: string): boolean {
   return hostCovers(host, address, parseNetwork(address)?.octets ?? []);
 }
 
+/** Whether the hosts of two ACLs are the same address or network, such as `::1` and `0:0:0:0:0:0:0:1`. */
+export function isSameHost(one: string, other: string): boolean {
+  const [first, second] = [parseNetwork(one), parseNetwork(other)];
+  if (first === null || second === null) return one === other;
+  // `hostCovers` compares a plain IPv4 host as text, so the other spelling must get its turn.
+  return first.bits === second.bits && (hostCovers(one, other, second.octets) || hostCovers(other, one, first.octets));
+}
+
 /** Says which hosts will cover nobody at a broker of Apache Kafka, which compares them as text. */
 export async function foreignHostWarnings(cluster: ClusterClient, acls: readonly Acl[]): Promise<string[]> {
   const warnings = acls.flatMap(({ host }) => {

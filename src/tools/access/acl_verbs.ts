@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { isSameHost } from '../../admin/acl_hosts.ts';
 import { aclsAfterDeletion, createAcls, deleteAcls, listAcls } from '../../admin/acls.ts';
 import { AdminError, orFailure } from '../../admin/admin_error.ts';
 import type { ClusterClient } from '../../admin/cluster_client.ts';
@@ -56,9 +57,11 @@ export async function deleteMatches(
   options: Omit<Options, keyof ParsedClientOptions>,
   session: Pick<Session, 'confirm'>,
 ): Promise<Report> {
-  const matches = namedBy((await listAcls(cluster)).items, options);
+  const { items } = await listAcls(cluster);
+  const matches = namedBy(items, options);
   if (matches.length === 0) {
-    throw new AdminError('not-found', 'no ACL matches; prefixes need --prefixed, and denials need --deny');
+    const [advice = 'prefixes need --prefixed, and denials need --deny'] = spellingWarnings(items, options);
+    throw new AdminError('not-found', `no ACL matches; ${advice}`);
   }
   const text = listing(matches, COLUMNS, '');
   if (options.dryRun) return { text, facts: { acls: matches }, note: 'Nothing was changed.\n' };
@@ -75,9 +78,19 @@ export async function deleteMatches(
     return { ...report, warnings: [`cannot check whether more ACLs match: ${others.message}`], exitCode };
   }
   const missed = namedBy(others, options).length;
-  if (missed === 0) return report;
+  const warnings = spellingWarnings(others, options);
+  if (missed === 0) return { ...report, warnings };
   const warning = `missed ${countText(missed, 'ACL')} that the broker did not know at first; run the command again`;
-  return { ...report, warnings: [warning], exitCode: FAILED };
+  return { ...report, warnings: [warning, ...warnings], exitCode: FAILED };
+}
+
+/** Names the ACLs that spell a chosen host differently. They stay, because a broker of Apache Kafka may need that spelling. */
+function spellingWarnings(acls: readonly Acl[], choice: AclChoice): string[] {
+  const { host: chosen = [] } = choice;
+  return [...new Set(acls.map(({ host }) => host))]
+    .filter((host) => !chosen.includes(host) && chosen.some((one) => isSameHost(one, host)))
+    .filter((host) => namedBy(acls, { ...choice, host: [host] }).length > 0)
+    .map((host) => `ACLs that write the same host as ${host} still apply; to delete them, use --host ${host}`);
 }
 
 const COLUMNS: readonly Column<Acl>[] = [

@@ -1,4 +1,4 @@
-import { deepEqual, match } from 'node:assert/strict';
+import { deepEqual, match, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ClusterClient } from '../../../src/admin/cluster_client.ts';
 import { ApiKey } from '../../../src/protocol/api_keys.ts';
@@ -38,6 +38,30 @@ test('a deletion fails if its broker does not catch up', async () => {
 
 test('users who delete their own right to list ACLs get only a warning', async () => {
   match(await outcomeWith(null), /^0 cannot check /);
+});
+
+test('a deletion by host warns of the ACLs that spell that host differently', async () => {
+  let hosts = ['::1', '0:0:0:0:0:0:0:1', '::2', '::/64', '*'];
+  const cluster = {
+    retrying: (work: () => Promise<unknown>) => work(),
+    askAny({ request }: { request: { apiKey: number } }) {
+      const acls = hosts.map((host) => ({ ...ENTRY, host }));
+      if (request.apiKey !== ApiKey.DeleteAcls) return { errorCode: 0, resources: [{ ...topic('t'), acls }] };
+      hosts = hosts.slice(1);
+      return { filterResults: [{ errorCode: 0, matchingAcls: [{ errorCode: 0, ...topic('t'), ...acls[0] }] }] };
+    },
+  } as unknown as ClusterClient;
+  const remove = (principal: string, host = '::1') =>
+    deleteMatches(cluster, { principal: [principal], host: [host] }, { confirm: () => Promise.resolve() });
+  match((await remove(ENTRY.principal)).warnings?.join() ?? '', /^[^,]+, use --host 0:0:0:0:0:0:0:1$/);
+  await rejects(remove(ENTRY.principal), /no ACL matches; .* use --host 0:0:0:0:0:0:0:1$/);
+  await rejects(remove('User:bob'), /no ACL matches; prefixes/);
+  hosts = ['10.0.0.1', '::ffff:10.0.0.1', '10.0.0.1/32', '10.0.0.1/31'];
+  const { warnings } = await remove(ENTRY.principal, '10.0.0.1');
+  deepEqual(
+    warnings?.map((text) => text.split(' ').at(-1)),
+    ['10.0.0.1/32', '::ffff:10.0.0.1'],
+  );
 });
 
 test('a role names the permissions of all hosts, but no denial of a single host', () => {
