@@ -1,13 +1,7 @@
-import { JAVA_VARIABLES, withoutSecurityOptions } from '../base/java_options.ts';
+import { JAVA_VARIABLES, withoutSecurityOptions, type Variables } from '../base/java_options.ts';
 import { IMAGE_VARIABLE } from './image.ts';
 import type { ConfigEntry } from './origin.ts';
 import { UnreadableFile, type SecretSource } from './secrets.ts';
-
-export interface EnvironmentEntries {
-  readonly entries: readonly ConfigEntry[];
-  /** Names of variables that only affect Kafka's start scripts or the Java virtual machine. */
-  readonly ignored: readonly string[];
-}
 
 /** Variables of Kafka's official image and start scripts that are no configuration keys. Prefixes end in `_`. */
 const scriptVariables = [
@@ -26,17 +20,11 @@ const scriptVariables = [
  * Reads configuration keys from environment variables, named as in Kafka's official image. `KAFKA_X_Y` sets `x.y` and
  * `MILLRACE_X_Y` sets `millrace.x.y`. One underscore stands for a dot, two for an underscore, three for a dash.
  */
-export function readEnvironment(variables: Readonly<Record<string, string | undefined>>): EnvironmentEntries {
+export function readEnvironment(variables: Variables): ConfigEntry[] {
   const entries: ConfigEntry[] = [];
-  const ignored: string[] = [];
-  for (const variable of Object.keys(variables).sort()) {
-    const text = variables[variable];
-    if (text === undefined || variable === IMAGE_VARIABLE || isServiceLink(variable, variables)) continue;
-    if (isScriptVariable(variable)) {
-      const unused = JAVA_VARIABLES.includes(variable) ? withoutSecurityOptions(text) : text;
-      if (unused === text) ignored.push(variable);
-      else if (/[^\s"']/.test(unused)) ignored.push(`${variable} (except for its JAAS file, krb5.conf and krb5.realm)`);
-    } else if (variable.startsWith('KAFKA_') && variable.length > 6) {
+  for (const [variable, text] of setByUser(variables)) {
+    if (isScriptVariable(variable)) continue;
+    if (variable.startsWith('KAFKA_') && variable.length > 6) {
       const name = keyOf(variable.slice(6));
       // Compose makes an empty variable of one that is not set. It names no file.
       if (text === '' && keysOfFiles.has(name)) continue;
@@ -46,7 +34,17 @@ export function readEnvironment(variables: Readonly<Record<string, string | unde
       entries.push({ name, text, isSecret: false, origin: { kind: 'environment', place: variable } });
     }
   }
-  return { entries, ignored };
+  return entries;
+}
+
+/** Names the variables that only affect Kafka's start scripts or Java. Those in `refused` stop the start instead. */
+export function ignoredVariables(variables: Variables, refused: readonly string[]): string[] {
+  return setByUser(variables).flatMap(([variable, text]) => {
+    if (!isScriptVariable(variable) || refused.includes(variable)) return [];
+    const unused = JAVA_VARIABLES.includes(variable) ? withoutSecurityOptions(text) : text;
+    if (unused === text) return variable;
+    return /[^\s"']/.test(unused) ? `${variable} (except for its JAAS file, krb5.conf and krb5.realm)` : [];
+  });
 }
 
 /**
@@ -82,8 +80,16 @@ const keysOfFiles: ReadonlyMap<string, string> = new Map([
   ['ssl.truststore.credentials', 'ssl.truststore.password'],
 ]);
 
+/** Returns the variables in the order of their names, without those that the image or Kubernetes has set. */
+function setByUser(variables: Variables): [variable: string, text: string][] {
+  return Object.keys(variables)
+    .filter((name) => variables[name] !== undefined && name !== IMAGE_VARIABLE && !isServiceLink(name, variables))
+    .sort()
+    .map((name) => [name, variables[name]!]);
+}
+
 /** Whether Kubernetes has set the variable because a Service has a name such as `kafka` or `millrace-headless`. */
-function isServiceLink(variable: string, variables: Readonly<Record<string, string | undefined>>): boolean {
+function isServiceLink(variable: string, variables: Variables): boolean {
   return [...variable.matchAll(SERVICE_SUFFIX)].some(
     ({ index }) => variables[`${variable.slice(0, index)}_SERVICE_HOST`] !== undefined,
   );

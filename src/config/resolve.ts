@@ -1,7 +1,7 @@
 import { buildNodeConfig, type MachineFacts } from './build_node_config.ts';
 import type { ConfigKey } from './config_key.ts';
 import { addDefaultListeners } from './default_listeners.ts';
-import { readEnvironment, withSecretsOfImage } from './environment.ts';
+import { ignoredVariables, readEnvironment, withSecretsOfImage } from './environment.ts';
 import { HTTP_LISTENER } from './http_config.ts';
 import { addImageDirectory, addImageListeners, asLinesOfFile, checkDefaultFile, imageRootOf } from './image.ts';
 import { jaasFileOf } from './jaas.ts';
@@ -114,7 +114,10 @@ export function resolveConfig(sources: ConfigSources): ResolvedConfig {
   if (node !== null) checkLockOut(values, node, findings);
   if (node !== null) checkStrimziVariables(sources.environment, node, findings);
   const refused = node === null ? [] : checkJavaOptionFiles(sources.environment, node, findings);
-  warnOfIgnoredVariables(sources.environment, refused, findings);
+  const ignored = ignoredVariables(sources.environment, refused);
+  if (ignored.length > 0) {
+    findings.warnings.push(`these variables only affect Apache Kafka's scripts and are ignored: ${ignored.join(', ')}`);
+  }
   warnOfPrefixes(values, listenerSettings, node, findings);
   if (node !== null) warnOfUnusedLogins(listenerSettings, node, findings);
   for (const entry of written.values()) {
@@ -130,21 +133,6 @@ export function resolveConfig(sources: ConfigSources): ResolvedConfig {
     errors: findings.errors,
     warnings: findings.warnings,
   };
-}
-
-/** Leaves out the variables that stop the start, because these are not ignored. */
-function warnOfIgnoredVariables(
-  environment: ConfigSources['environment'],
-  refused: readonly string[],
-  findings: Findings,
-): void {
-  const { ignored } = readEnvironment({
-    ...environment,
-    ...Object.fromEntries(refused.map((name) => [name, undefined])),
-  });
-  if (ignored.length > 0) {
-    findings.warnings.push(`these variables only affect Apache Kafka's scripts and are ignored: ${ignored.join(', ')}`);
-  }
 }
 
 /** Whether the value must not be shown. */
@@ -170,7 +158,7 @@ function mergeLayers(sources: ConfigSources, findings: Findings): ReadonlyMap<st
   const root = imageRootOf(sources.environment);
   if (root !== null && sources.file === null) checkDefaultFile(root, sources.secrets, findings);
   const lines = sources.file === null ? [] : readFile(sources.file, findings);
-  const { entries } = readEnvironment(sources.environment);
+  const entries = readEnvironment(sources.environment);
   const ofImage = root === null ? [] : asLinesOfFile(entries, findings);
   const providers = readSecretProviders([...lines, ...ofImage], findings);
   const withSecrets = (entry: ConfigEntry): ConfigEntry | [] =>

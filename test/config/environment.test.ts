@@ -1,6 +1,6 @@
 import { deepEqual } from 'node:assert/strict';
 import { test } from 'node:test';
-import { readEnvironment } from '../../src/config/environment.ts';
+import { ignoredVariables, readEnvironment } from '../../src/config/environment.ts';
 
 /** Returns what Kubernetes sets in every pod for a Service with one port. */
 const linksOf = (service: string) => ({
@@ -17,18 +17,18 @@ const linksOf = (service: string) => ({
 test('the variables that Kubernetes sets for a Service are no configs', () => {
   const services = ['KAFKA', 'MILLRACE', 'MILLRACE_HTTP', 'KAFKA_JMX', 'KAFKA_SERVICE_PORT_SERVICE'];
   const links = Object.fromEntries(services.flatMap((service) => Object.entries(linksOf(service))));
-  const { entries, ignored } = readEnvironment({ ...links, MILLRACE_HTTP_LISTENER: ':1', KAFKA_OTHER_PORT: '1' });
+  const variables = { ...links, MILLRACE_HTTP_LISTENER: ':1', KAFKA_OTHER_PORT: '1' };
   deepEqual(
-    entries.map(({ name }) => name),
+    readEnvironment(variables).map(({ name }) => name),
     ['other.port', 'millrace.http.listener'],
   );
-  deepEqual(ignored, []);
+  deepEqual(ignoredVariables(variables, []), []);
 });
 
 test('an empty variable for a store or its password names no file', () => {
   const empty = { KAFKA_SSL_TRUSTSTORE_FILENAME: '', KAFKA_SSL_KEY_CREDENTIALS: '', KAFKA_SSL_KEY_PASSWORD: '' };
   deepEqual(
-    readEnvironment(empty).entries.map(({ name }) => name),
+    readEnvironment(empty).map(({ name }) => name),
     ['ssl.key.password'],
   );
 });
