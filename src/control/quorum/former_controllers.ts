@@ -9,8 +9,8 @@ import { leaderChangeMessage } from '../../protocol/schema/control_records.ts';
 import { registerControllerRecord } from '../../protocol/schema/metadata/register_controller_record.ts';
 
 /**
- * Whether the records of a metadata log prove that this node was not its only voter. For a log that does not name its
- * voters, and has lost `quorum-state`. Returns false if they prove nothing. Blocks.
+ * Whether the records of a metadata log prove that this node was not its only voter. They are the last evidence if the
+ * log does not name its voters and `quorum-state` is lost. Blocks.
  */
 export function hasHadOtherControllers(kernels: Kernels, files: QuorumLog, nodeId: number): boolean {
   const { startOffset, endOffset, lastEpoch } = files;
@@ -19,7 +19,7 @@ export function hasHadOtherControllers(kernels: Kernels, files: QuorumLog, nodeI
   if (voters !== null) return voters.some((id) => id !== nodeId);
   // Only a recovery begins an epoch without a `LeaderChange`. Its node may not have registered yet.
   if (epochStart > startOffset) return false;
-  // Retention has removed the start of the epoch. Other registrations prove nothing alone, because they outlast a vote.
+  // Retention has removed the start of the epoch. A registration outlasts a vote, so only the lack of our own is proof.
   const registered = registeredControllers(files);
   return registered.size > 0 && !registered.has(nodeId);
 }

@@ -117,8 +117,9 @@ function findForgottenControllers(
   files: QuorumLog,
 ): string | null {
   if (!quorum.isOnlyMember || quorum.hasStaticVoters || quorum.bootstrapServers.length > 0) return null;
-  const isUnknown = files.kraftVersion === 0 && files.election === null;
-  if (files.voters.length > 0 && !(isUnknown && hasHadOtherControllers(kernels, files, nodeId))) return null;
+  const lacksState = files.kraftVersion === 0 && files.election === null;
+  const hasHadOthers = files.voters.length === 0 || (lacksState && hasHadOtherControllers(kernels, files, nodeId));
+  if (!hasHadOthers) return null;
   return (
     `node ${nodeId} has followed other controllers, but the configuration names none. Start it with its former start file ` +
     "and options. If the controllers are lost for good, follow 'Rebuild the quorum' in docs/cluster.md: that needs a " +
@@ -133,7 +134,7 @@ function findForgottenControllers(
 function findIgnoredVoters({ nodeId, quorum }: NodeConfig, { kraftVersion, voters }: QuorumLog): string | null {
   const isAlone = kraftVersion > 0 && voters.length === 1 && voters[0]!.id === nodeId;
   if (!isAlone || quorum.voters.length < 2) return null;
-  // With an empty log, nothing tells a broker that lacks its start file from a new single node.
+  // A new broker that starts without its start file looks like a single node, and makes itself the only voter.
   const ofBroker = quorum.voters.some(({ id }) => id === nodeId)
     ? ''
     : ' But if those controllers lead the cluster already, this broker has begun a second history, such as by a start ' +

@@ -199,10 +199,11 @@ export class Decommissioning {
   /** Returns in how many quorums a node may have a vote. */
   #votesOf(nodeId: number): number {
     const { metadata, group } = this.#options;
+    const mayBeIn = (voters: readonly { id: number }[] | null): boolean =>
+      voters?.some(({ id }) => id === nodeId) ?? true;
     const staticId = this.#staticVoterId;
-    const ofMetadata = staticId === null ? metadata.committedVoters : staticId < 0 ? null : [{ id: staticId }];
-    const quorums = [ofMetadata, group.member.committedVoters];
-    return quorums.filter((voters) => voters === null || voters.some(({ id }) => id === nodeId)).length;
+    const ofMetadata = staticId === null ? mayBeIn(metadata.committedVoters) : staticId === nodeId || staticId < 0;
+    return Number(ofMetadata) + Number(mayBeIn(group.member.committedVoters));
   }
 
   /**
