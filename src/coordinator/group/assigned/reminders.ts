@@ -29,23 +29,28 @@ export class Reminders {
    *
    * @param isNews whether they have changed, or the request shows that the member may have missed them
    */
-  mustSend(before: CurrentAssignment, now: CurrentAssignment, isNews: boolean, heartbeatIntervalMs: number): boolean {
-    if (this.#confirmations.isConfirmed(now)) return isNews;
-    if (isNews) this.#doubts.set(now, { sinceMs: this.#clock.monotonicMs(), isLoaded: false });
-    return isNews || this.#isDue(before, now, 2 * heartbeatIntervalMs);
+  mustSend(
+    before: CurrentAssignment,
+    current: CurrentAssignment,
+    isNews: boolean,
+    heartbeatIntervalMs: number,
+  ): boolean {
+    if (this.#confirmations.isConfirmed(current)) return isNews;
+    if (isNews) this.#doubts.set(current, { sinceMs: this.#clock.monotonicMs(), isLoaded: false });
+    return isNews || this.#isDue(before, current, 2 * heartbeatIntervalMs);
   }
 
-  #isDue(before: CurrentAssignment, now: CurrentAssignment, patienceMs: number): boolean {
+  #isDue(before: CurrentAssignment, current: CurrentAssignment, patienceMs: number): boolean {
     const known = this.#doubts.get(before);
     if (known === null) {
-      this.#doubts.set(now, null);
+      this.#doubts.set(current, null);
       return false;
     }
     const nowMs = this.#clock.monotonicMs();
     const doubt = known ?? { sinceMs: nowMs, isLoaded: true };
     const isDue = nowMs - doubt.sinceMs >= patienceMs;
     if (isDue) doubt.sinceMs = nowMs;
-    this.#doubts.set(now, isDue && doubt.isLoaded ? null : doubt);
+    this.#doubts.set(current, isDue && doubt.isLoaded ? null : doubt);
     return isDue;
   }
 }
