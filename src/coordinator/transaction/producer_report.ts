@@ -28,8 +28,17 @@ export class ProducerReport {
     if (errorCode === ErrorCode.PRODUCER_FENCED) this.#rejections.rejected(id, client, FENCED);
     else if (errorCode === ErrorCode.INVALID_PRODUCER_ID_MAPPING) this.#rejections.rejected(id, client, FORGOTTEN);
   }
+
+  /**
+   * Logs the result of a leader's request, which does not say who the producer is. A fenced producer is named when it aborts.
+   * A forgotten one sends nothing more, so it is logged here.
+   */
+  answeredLeader(id: string, errorCode: ErrorCode): void {
+    if (errorCode === ErrorCode.INVALID_PRODUCER_ID_MAPPING) this.#rejections.rejected(id, UNKNOWN_CLIENT, FORGOTTEN);
+  }
 }
 
+const UNKNOWN_CLIENT = { clientId: '', clientHost: '' };
 const BAD_TIMEOUT = 'a producer was refused: transaction.timeout.ms must be between 1 and transaction.max.timeout.ms';
 const TOOK_OVER = 'a transaction is aborted because another producer has started with its transactional id';
 const FENCED =

@@ -99,8 +99,8 @@ function addPartitions({ partitionCount, topicId }: TransactionHost, report: Pro
         (current, at) => (verifyOnly ? decideVerify(current, request) : decideAdd(current, request, at)),
         (decided, state) => {
           const errorCode = fencingReplaced(coordinator, request, decided, state);
-          // A broker's request does not say who the producer is. That one is logged when it ends its transaction.
-          if (!isFromBroker) report.answered(id, client, errorCode);
+          if (isFromBroker) report.answeredLeader(id, errorCode);
+          else report.answered(id, client, errorCode);
           respond((name, partition) => {
             if (errorCode !== ErrorCode.NONE || !verifyOnly) return knownError(errorCode, knowsFenced);
             return state!.partitions.has(name, partition) ? ErrorCode.NONE : ErrorCode.TRANSACTION_ABORTABLE;

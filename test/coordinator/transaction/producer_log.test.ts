@@ -49,8 +49,12 @@ test('each request of a fenced producer says so in the log', () => {
   }
 });
 
-test('a producer whose id is forgotten is logged', () => {
+test('a producer whose id is forgotten is logged, also if only a leader asks for it', () => {
   const machine = new TransactionMachine();
-  machine.end({ producerId: 7n, producerEpoch: 0 }, 'commit');
-  assert.match(machine.lines.join('\n'), /transactional.id.expiration.ms.*"payments"/);
+  const forgotten = { producerId: 7n, producerEpoch: 0 };
+  machine.end(forgotten, 'commit');
+  assert.match(machine.lines.pop()!, /transactional.id.expiration.ms.*"payments"/);
+  machine.pass(60_000);
+  machine.add(forgotten);
+  assert.match(machine.lines.pop() ?? '', /transactional.id.expiration.ms.*"payments","client":"","host":""/);
 });
