@@ -134,15 +134,13 @@ function findForgottenControllers(
 function findIgnoredVoters({ nodeId, quorum }: NodeConfig, { kraftVersion, voters }: QuorumLog): string | null {
   const isAlone = kraftVersion > 0 && voters.length === 1 && voters[0]!.id === nodeId;
   if (!isAlone || quorum.voters.length < 2) return null;
-  // A new broker that starts without its start file looks like a single node, and makes itself the only voter.
-  const ofBroker = quorum.voters.some(({ id }) => id === nodeId)
-    ? ''
-    : ' But if those controllers lead the cluster already, this broker has begun a second history, such as by a start ' +
-      'without its start file. Then keep the start files, and run millrace quorum rejoin on this node.';
+  // A new node that starts without its start file looks like a single node, and makes itself the only voter.
   return (
     `it names node ${nodeId} as the only controller of this cluster, but controller.quorum.voters names ` +
-    `${quorum.voters.length}. The log counts. Replace controller.quorum.voters by ` +
-    `controller.quorum.bootstrap.servers on all nodes. Then more controllers can join the running cluster.${ofBroker}`
+    `${quorum.voters.length}. If those have formed the cluster already, this node has begun a second history, such as by a ` +
+    'start without its start file. Then keep the start files, and run millrace quorum rejoin on this node. If the cluster ' +
+    'has had only this controller, replace controller.quorum.voters by controller.quorum.bootstrap.servers on all nodes. ' +
+    'Then more controllers can join the running cluster.'
   );
 }
 

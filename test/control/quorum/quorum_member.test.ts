@@ -326,6 +326,21 @@ for (const voterCount of [1, 3]) {
   });
 }
 
+test('a controller that has led a cluster on a new disk without its start file is told to rejoin', () => {
+  const controllers = new Controllers(1, 3, 0, { namesVoters: false });
+  const node = controllers.nodes.all[2]!;
+  const { config } = node;
+  const quorum = { ...config.quorum, hasStaticVoters: false, isOnlyMember: true, voters: [], bootstrapServers: [] };
+  node.config = { ...config, quorum };
+  node.start();
+  controllers.until(() => node.state === 'up' && controllers.metadataOf(node).isKnown);
+  node.kill();
+  node.config = config;
+  node.start();
+  controllers.until(() => node.state === 'down');
+  assert.match(node.exits.at(-1)!.reason, /run millrace quorum rejoin/);
+});
+
 test('controllers that were all formatted to join a cluster say that there is none', () => {
   const controllers = new Controllers(1, 0, 3);
   const { all } = controllers.nodes;
