@@ -54,6 +54,8 @@ export class GroupMember {
   readonly #hooks: MemberHooks;
   /** The offsets that are not committed yet. */
   readonly #marked = new Map<string, PartitionOffset>();
+  /** Whether the member has marked more than its start since it joined. */
+  #hasRead = false;
   #memberId = '';
   #generationId = -1;
   /** The client that sends the heartbeats of this generation. */
@@ -92,6 +94,7 @@ export class GroupMember {
     if (this.#failure !== null) throw this.#failure;
     this.#heart?.[Symbol.dispose]();
     this.#marked.clear();
+    this.#hasRead = false;
     this.#refusedSyncs = 0;
     const heart = (this.#heart = this.#cluster.fork());
     const attempt = () => this.#atCoordinator(heart, (nodeId) => this.#joinWatching(heart, nodeId, signal));
@@ -194,6 +197,12 @@ export class GroupMember {
 
   /** Declares that all records before this offset are dealt with. */
   mark(position: PartitionOffset): void {
+    this.markStart(position);
+    this.#hasRead = true;
+  }
+
+  /** Declares where the member begins to read. */
+  markStart(position: PartitionOffset): void {
     this.#marked.set(partitionName(position), { ...position });
   }
 
@@ -219,7 +228,8 @@ export class GroupMember {
     } catch (error) {
       if (!(error instanceof AdminError)) throw error;
       this.#isCutOff = isUnanswered(this.#failure) && isUnanswered(error);
-      throw new AdminError(error.kind, `cannot commit, so some records will be read again: ${why}`);
+      const what = this.#hasRead ? 'cannot commit, so some records will be read again' : 'cannot commit where to begin';
+      throw new AdminError(error.kind, `${what}: ${why}`);
     }
   }
 

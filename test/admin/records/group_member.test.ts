@@ -435,6 +435,17 @@ test('a commit that runs out of time says why its last attempt has failed', asyn
   await rejects(member.commit(), /read again: wrong password$/);
 });
 
+test('a failed commit says that records will be read again only if some were read', async () => {
+  const partitions = [{ partitionIndex: 0, errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED }];
+  const cluster = clusterWith(() => ({ topics: [{ name: 't', partitions }] }));
+  const member = new GroupMember(cluster, 'g', [TOPIC], 30);
+  await member.join(AbortSignal.abort());
+  member.markStart({ topic: 't', partition: 0, offset: 0 });
+  await rejects(member.commit(), /cannot commit where to begin: .* Read on the topic/);
+  member.mark({ topic: 't', partition: 0, offset: 1 });
+  await rejects(member.commit(), /will be read again: .* Read on the topic/);
+});
+
 test('a member leaves although another broker hangs', async () => {
   const interruption = new AbortController();
   const errorCodes = [ErrorCode.MEMBER_ID_REQUIRED, ErrorCode.NONE];
