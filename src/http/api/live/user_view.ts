@@ -10,6 +10,7 @@ import {
   type GroupLoad,
   type TopicLoad,
 } from '../../../admin/live/findings.ts';
+import { isForeign } from '../../../admin/live/own_apis.ts';
 import type { ClusterEvent, Rates, Summary, TopicRow } from '../../../admin/shapes/live.ts';
 import type { MetadataImage } from '../../../metadata/metadata_image.ts';
 import { OFFSETS_TOPIC, type TopicImage } from '../../../metadata/topic_image.ts';
@@ -86,10 +87,20 @@ export class UserView {
       sizeBytes += load.sizeBytes;
     }
     const groups = this.groups();
-    // A missing node may coordinate all the groups, and a lag of 0 would look as if they had caught up.
-    const isUnknown = groups.length === 0 && this.state.missing.length > 0;
-    const lagRecords = isUnknown ? null : sumOf(groups, ({ topics }) => totalLag(topics).lagRecords);
+    const lagRecords = this.#lacksLags(groups) ? null : sumOf(groups, ({ topics }) => totalLag(topics).lagRecords);
     return { ...totalRates(parts), sizeBytes, groups: groups.length, lagRecords };
+  }
+
+  /** Whether an outage hides groups or partitions. The sum of the others would look as if the groups had caught up. */
+  #lacksLags(groups: readonly GroupLoad[]): boolean {
+    const { missing } = this.state;
+    if (groups.length === 0) return missing.length > 0;
+    // A broker of Apache Kafka never tells its part, so the sum does not fall.
+    if (missing.every(isForeign)) return false;
+    const needed = new Set(groups.flatMap(({ topics }) => topics.map(({ topic }) => topic.name))).add(OFFSETS_TOPIC);
+    return this.#joined.topics.some(
+      ({ topic, load }) => needed.has(topic.name) && (load?.leaders ?? 0) < topic.partitionCount,
+    );
   }
 
   summary(nowMs: number, heard: Stalls | null): Summary {

@@ -61,3 +61,20 @@ test('the lag is unknown, and not 0, if no group is found while a node is missin
   };
   deepEqual([lagWith([]), lagWith([{ nodeId: 2, why: 'broker 2 is down' }])], [0, null]);
 });
+
+test('the total lag is unknown while an outage hides groups or partitions, and known once others lead them', () => {
+  const topics = ['__consumer_offsets', 'read', 'unread'].map((name) => ({ id: name, name, partitionCount: 2 }));
+  const image = { cluster: { brokers: new Map() }, topicByName() {}, index: { version: 1, topics: () => topics } };
+  const node = { config: {}, image: () => image } as unknown as ObservedNode;
+  const lagWith = (lacking: string, why = 'broker 2 is down'): number | null => {
+    const findings = {
+      nodes: [{ nodeId: 1 }],
+      topics: new Map(topics.map(({ id }) => [id, { parts: [], sizeBytes: 0, leaders: id === lacking ? 1 : 2 }])),
+      groups: [{ id: 'g', topics: [{ topic: topics[1], lagRecords: 7, lagSeconds: null }] }],
+      missing: [{ nodeId: 2, why }],
+    };
+    return new UserView(node, { may: () => true } as unknown as ApiUser, findings as never).sums().lagRecords;
+  };
+  deepEqual([lagWith('__consumer_offsets'), lagWith('read'), lagWith('unread')], [null, null, 7]);
+  deepEqual(lagWith('read', 'broker 2 is Apache Kafka or an older Millrace'), 7);
+});
