@@ -227,7 +227,7 @@ describe('the console of a cluster', { skip }, () => {
     await ui.press('Show the effect');
     await ui.see('reads 4 again');
     await ui.checkAccessible();
-    await ui.fill({ 'Move to': ['offset'], Offset: '3' });
+    await ui.fill({ 'Move to': ['offset'], Offset: '3', Topic: 'orders:0' });
     await ui.press('Show the effect');
     await ui.see('reads 1 again');
     await ui.finish('Set these offsets');

@@ -46,9 +46,10 @@ export function ResetOffsets(given: { id?: string; topic?: string; partition?: n
   });
   // A pasted space would create a second group that looks like the first.
   const id = given.id ?? form.id.trim();
-  const topic = form.topic.trim();
+  const { topic, attached } = splitTopic(form.topic.trim());
+  const chosen = attached ?? form.partitions;
   const kind = form.kind as Target['kind'];
-  const partitions = partitionsIn(form.partitions);
+  const partitions = partitionsIn(chosen);
   function target(): Target {
     if (kind === 'time') return { kind, timeMs: momentIn(form.time) };
     if (kind === 'offset') return { kind, offset: Number(form.offset) };
@@ -67,7 +68,7 @@ export function ResetOffsets(given: { id?: string; topic?: string; partition?: n
     offset: numberIn(form.offset) ?? '',
     shift: numberIn(form.shift) ?? '',
   };
-  const listed = partitionsOption(form.partitions);
+  const listed = partitionsOption(chosen);
   const options = {
     [kind === 'shift' ? 'shift-by' : `to-${kind}`]: kind === 'earliest' || kind === 'latest' || values[kind],
     topic: topic !== '' && (listed === '' ? topic : `${topic}:${listed}`),
@@ -107,10 +108,16 @@ export function ResetOffsets(given: { id?: string; topic?: string; partition?: n
       </div>
       <div class="columns">
         <Field label="Topic" placeholder="All in which it has offsets" {...bind('topic')} />
-        {topic && <PartitionsField {...bind('partitions')} />}
+        {topic && attached === undefined && <PartitionsField {...bind('partitions')} />}
       </div>
     </Change>
   );
+}
+
+/** Reads `orders:0,2` as the command does. No topic has a colon in its name. */
+function splitTopic(text: string): { topic: string; attached?: string } {
+  const [, topic = text, attached] = /^(.+):(\d+(?: *, *\d+)*)$/.exec(text) ?? [];
+  return { topic, attached };
 }
 
 function Effect({ members, offsets, warnings }: ResetPlan): VNode {
