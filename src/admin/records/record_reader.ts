@@ -9,6 +9,8 @@ import { checkSameTopic, checkSameTopicsAt, existingTopics, partitionName, type 
 import { cutOf, cutWarning, deletionWarning, enterEpoch } from '../read_position.ts';
 import { FetchedRecords, type FetchedPartition, type ReadRange } from './fetched_records.ts';
 
+export type FetchedEnds = Pick<FetchedPartition, 'lastStableOffset' | 'highWatermark'>;
+
 export interface ReaderOptions {
   /** The topics for which the ranges were chosen. The reader fails if one has been replaced since. */
   readonly topics?: readonly Pick<TopicMetadata, 'name' | 'topicId'>[];
@@ -28,6 +30,8 @@ export interface ReaderOptions {
   readonly warn?: (sentence: string) => void;
   /** Is told at once when a range goes back to a cut or skips deleted records, even while the caller reads another range. */
   readonly moved?: (range: ReadRange) => void;
+  /** Is told the ends of a partition in each response. If it returns true, the range is yielded even without records. */
+  readonly sawEnds?: ((range: ReadRange, ends: FetchedEnds) => boolean) | undefined;
   /** Is told before the reader waits out a throttle time. It can throw to end the reading. */
   readonly throttled?: (throttleMs: number) => void;
 }
@@ -208,6 +212,7 @@ export class RecordReader implements Disposable {
   #take(range: ReadRange, fetched: FetchedPartition): void {
     this.#failedMs.delete(range);
     if (fetched.divergingEpoch.endOffset >= 0) return this.#goBack(range, fetched);
+    if (this.#options.sawEnds?.(range, fetched)) this.#yieldEmpty(range);
     if (!fetched.records?.length || !this.#ranges.delete(range)) return;
     this.#ranges.add(range);
     this.#begun.add(range);
@@ -257,6 +262,10 @@ export class RecordReader implements Disposable {
   /** Also yields the range without records, so that the console shows the warning even if none follows. */
   #reportMove(range: ReadRange): void {
     this.#options.moved?.(range);
+    this.#yieldEmpty(range);
+  }
+
+  #yieldEmpty(range: ReadRange): void {
     this.#ready.push(new FetchedRecords(range, NO_RECORDS, this.#cluster.options.kernels));
   }
 }

@@ -1,4 +1,4 @@
-import { Kafka, logLevel, Partitioners } from 'kafkajs';
+import { Kafka, logLevel, Partitioners, type Transaction } from 'kafkajs';
 import { deepEqual, equal, match, ok, rejects } from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
@@ -120,12 +120,13 @@ describe('records in the API', { timeout: 2 * hangLimitMs, skip: skipOnKafka }, 
     const producer = kafka.producer({ transactionalId: 'a', createPartitioner: Partitioners.DefaultPartitioner });
     await producer.connect();
     t.after(() => producer.disconnect());
+    let transaction!: Transaction;
     for (const [count, end] of [
       [1, 'commit'],
       [300, 'abort'],
       [2, null],
     ] as const) {
-      const transaction = await producer.transaction();
+      transaction = await producer.transaction();
       await transaction.send({
         topic: 'paid',
         messages: numbers(count).map(() => ({ value: `${count}`, partition: 0 })),
@@ -134,13 +135,19 @@ describe('records in the API', { timeout: 2 * hangLimitMs, skip: skipOnKafka }, 
     }
     deepEqual((await all('paid', { limit: 1 })).values, [1, 0]);
     match((await page('paid')).warnings.join(), /open transaction .* paid-0/);
-    for await (const { warnings } of api.stream<FoundRecords>('/topics/paid/records/live', {})) {
-      match(warnings.join(), /^at the start, an open transaction held back .* paid-0/);
-      break;
-    }
     for (const offset of [2, 3, 304, 999]) {
       equal((await api.failure('GET', `/topics/paid/record?partition=0&offset=${offset}`)).status, 404);
     }
+    const warned: string[] = [];
+    for await (const { warnings } of api.stream<FoundRecords>('/topics/paid/records/live', {})) {
+      if (warnings.join() === warned.at(-1)) continue;
+      warned.push(warnings.join());
+      if (warned.length === 3) break;
+      if (warned.length === 1) await transaction.abort();
+      else await (await producer.transaction()).send({ topic: 'paid', messages: [{ value: '3', partition: 1 }] });
+    }
+    const holding = 'an open transaction holds back the newest records of';
+    deepEqual(warned, [`${holding} paid-0`, '', `${holding} paid-1`]);
   });
 
   test('pages cross the gaps of compaction', async () => {

@@ -1,7 +1,7 @@
 import type { ClusterClient } from '../../../admin/cluster_client.ts';
 import type { TopicMetadata } from '../../../admin/partitions.ts';
 import type { FetchedRecords, ReadRange } from '../../../admin/records/fetched_records.ts';
-import { RecordReader } from '../../../admin/records/record_reader.ts';
+import { RecordReader, type ReaderOptions } from '../../../admin/records/record_reader.ts';
 import type { FoundRecords, RecordChoice, TopicRecord } from '../../../admin/shapes/records.ts';
 import { Throttled } from '../responses.ts';
 import type { ApiUser } from '../route.ts';
@@ -70,14 +70,17 @@ export class Sieve {
   };
 
   /** Yields after each turn. The caller can give a range up by moving its offset to its end. */
-  async *read(ranges: readonly ReadRange[], followsBeyond?: ReadonlyMap<string, number>): AsyncGenerator<Sifted> {
+  async *read(
+    ranges: readonly ReadRange[],
+    following?: Pick<ReaderOptions, 'followsBeyond' | 'sawEnds'>,
+  ): AsyncGenerator<Sifted> {
     const signal = this.#signal;
     const { quota } = this.#user;
     let isThrottled = false;
     using reader = new RecordReader(this.cluster, ranges, {
       ...READER_LIMITS,
+      ...following,
       signal,
-      followsBeyond,
       topics: this.topics,
       warn: this.warn,
       throttled: (throttleMs) => {
