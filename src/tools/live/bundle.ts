@@ -47,7 +47,7 @@ export async function writeBundle(cluster: ClusterClient, output: Output, path?:
     name: `${folder}/${name}.json`,
     data: `${visibleJson(JSON.stringify(content, masked, 1))}\n`,
   }));
-  const archive = gzipSync(Buffer.concat([createTar(files, { attrs: { mode: '600' } }), END_OF_TAR]));
+  const archive = gzipSync(Buffer.concat([createTar(files, { attrs: FILE_ATTRIBUTES }), END_OF_TAR]));
   await writeNew(file, archive);
   const lacking = unsupported.length === 0 ? '' : `These parts need a current Millrace: ${unsupported.join(', ')}.\n`;
   return {
@@ -83,6 +83,8 @@ async function writeNew(file: string, bytes: Uint8Array): Promise<void> {
   }
 }
 
+/** `tar` keeps the owner if root unpacks the archive, and nanotar's default is whoever has the id 1000. */
+const FILE_ATTRIBUTES = { mode: '600', uid: 0, gid: 0 };
 const MASK = '[hidden]';
 /** An archive must end with two empty blocks, or `tar` warns. nanotar only pads it to a multiple of 20 blocks. */
 const END_OF_TAR = new Uint8Array(2 * 512);

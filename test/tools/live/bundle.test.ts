@@ -38,6 +38,12 @@ test('a dash or an empty name is refused before anything is gathered', async () 
   }
 });
 
+test('the files belong to no other user if root unpacks them', async (t) => {
+  const { tar } = await bundleWriter(t)({});
+  const [userId, groupId] = [108, 116].map((at) => tar.toString('latin1', at, at + 7));
+  deepEqual([userId, groupId], ['0000000', '0000000']);
+});
+
 test('an archive of any size ends with two empty blocks', async (t) => {
   const write = bundleWriter(t);
   for (let blocks = 0; blocks < 20; blocks++) {
