@@ -77,14 +77,17 @@ export class Calls {
       await checkLogin();
       const isChange = route.method !== 'GET' && route.changesNothing?.(input) !== true;
       if (isChange && config.http.api.mode === 'read-only') throw new HttpError(403, READ_ONLY);
+      const checkWanted = async (): Promise<void> => {
+        if (isChange && (await caller.hasLeft())) throw new HttpError(400, ABANDONED);
+      };
       // The request may have waited while this node was frozen, and a proxy may have repeated it elsewhere long ago.
-      if (isChange && (await caller.hasLeft())) throw new HttpError(400, ABANDONED);
+      await checkWanted();
       const { cluster: shared, giveBack } = this.#clients.borrow(isSecured ? { principal, address } : undefined);
       held.push(giveBack);
       // A change can wait long for the controller, and the user's other requests must not queue behind it.
       const cluster = isChange ? shared.fork() : shared;
       if (isChange) held.push(() => cluster[Symbol.dispose]());
-      const rights = this.#rightsOf(new Session(principal, address), checkLogin);
+      const rights = this.#rightsOf(new Session(principal, address), checkLogin, checkWanted);
       const quota = this.#quotas.of(principal, address);
       const user = { principal, address, cluster, ...rights, checkLogin, quota };
       const call: ApiCall<unknown> = { input, signal, user };
@@ -115,12 +118,16 @@ export class Calls {
     }
   }
 
-  #rightsOf(session: Session, checkLogin: () => Promise<void>): Pick<ApiUser, 'may' | 'checkPermission'> {
+  #rightsOf(
+    session: Session,
+    checkLogin: () => Promise<void>,
+    checkWanted: () => Promise<void>,
+  ): Pick<ApiUser, 'may' | 'checkPermission'> {
     return {
       may: (operation, resource, name) => this.#authorizer.wouldAllow(session, operation, resource, name),
       checkPermission: async (operation, topic) => {
         await checkLogin();
-        if (this.#authorizer.allows(session, Operation[operation], Resource.Topic, topic)) return;
+        if (this.#authorizer.allows(session, Operation[operation], Resource.Topic, topic)) return checkWanted();
         throw rejectionOf({ errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED }, `topic ${topic}`, operation);
       },
     };

@@ -8,7 +8,7 @@ import { recordCopy } from '../../../src/admin/shapes/records.ts';
 import { QUICK_MS } from '../../../src/http/api/api_server.ts';
 import { ANSWER_MS_MAX, BODY_BYTES_MAX, RESPONSE_BYTES_MAX, STREAMS_MAX } from '../../../src/http/api/calls.ts';
 import { HEARTBEAT_MS } from '../../../src/http/api/event_stream.ts';
-import { route } from '../../../src/http/api/route.ts';
+import { route, type ApiCall } from '../../../src/http/api/route.ts';
 import { get } from '../http_client.ts';
 import { BARE, smallApi } from './small_api.ts';
 
@@ -242,6 +242,21 @@ test('a change whose response is too large is not reported as rejected', async (
   const routes = (['GET', 'POST'] as const).map((method) => route({ ...BARE, method, path: '/large', respond }));
   const { statusOf } = await smallApi(t, '', { routes });
   deepEqual([await statusOf('GET /large'), await statusOf('POST /large', {}, {})], [400, 503]);
+});
+
+test('records are not changed if the client has given up while the node prepared the change', async (t) => {
+  const hasBegun = Promise.withResolvers<void>();
+  const respond = async ({ user, signal }: ApiCall<unknown>): Promise<void> => {
+    hasBegun.resolve();
+    await once(signal, 'abort');
+    await user.checkPermission('Delete', 'orders');
+  };
+  const { url } = await smallApi(t, '', { routes: [route({ ...BARE, method: 'DELETE', path: '/slow', respond })] });
+  const socket = connect(Number(new URL(url).port), '127.0.0.1');
+  socket.write('DELETE /api/v1/slow HTTP/1.1\r\nHost: localhost\r\n\r\n');
+  await hasBegun.promise;
+  socket.end();
+  match((await socket.toArray()).join(''), /400 .*nothing was changed/s);
 });
 
 test('a change does not begin if its client has given up before the node reads it', async (t) => {
