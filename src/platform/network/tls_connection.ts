@@ -117,6 +117,13 @@ export class TlsConnection implements Socket {
     if (this.#raw.destroyed || this.#stream?.destroyed === true) return true;
     assert(this.#writing !== null, 'nothing is written before the handshake is done');
     assert(count > 0, 'a write has bytes');
+    // If a reset has kept Node from sending the end of the handshake, it reports no error and never completes a write.
+    // Such a socket has no peer. Node keeps an address that it has found, so only the first write costs a system call.
+    if (this.#stream!.remoteAddress === undefined) {
+      this.#failure ??= { code: 'ECONNRESET' };
+      this.destroy();
+      return true;
+    }
     this.#tools.count('socketWrite');
     return this.#writing.write(views, count);
   }

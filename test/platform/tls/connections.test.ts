@@ -127,6 +127,27 @@ for (const [name, options] of Object.entries({ 'with fast paths': fastOptions, '
       await server.events.has('closed');
       assert.deepEqual(server.events.seen, ['connected', 'received', 'closed']);
     });
+
+    test('a write ends a connection that was reset right behind its handshake', async (t) => {
+      const { port, next } = await serve(t, ofServer, createNetwork(options));
+      const raw = net.connect({ port, host: '127.0.0.1', noDelay: true });
+      const relay = new Duplex({
+        read: () => {},
+        write: (bytes: Buffer, _encoding, done) => {
+          raw.write(bytes);
+          // In TLS 1.3, the client's second flight ends the handshake.
+          if (raw.bytesRead > 0) raw.resetAndDestroy();
+          else done();
+        },
+      });
+      raw.on('data', (bytes) => relay.push(bytes));
+      const client = tls.connect({ socket: relay, rejectUnauthorized: false, minVersion: 'TLSv1.3' });
+      t.after(() => client.destroy());
+      const server = await next();
+      await server.events.until((seen) => seen.length > 1);
+      server.socket.write([Buffer.from('response')], 1);
+      await server.events.until((seen) => seen.some((event) => event.startsWith('closed')));
+    });
   });
 }
 
