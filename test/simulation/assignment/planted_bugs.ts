@@ -48,7 +48,7 @@ export const assignmentBugs: readonly PlantedBug[] = [
   bug('assignment-epochs-lost', 14, 'a commit from before a partition was away is accepted', /former owner/, () =>
     changeStored((current) => ({ ...current, assigned: heldSince(partitionsOf(current.assigned), 0) })),
   ),
-  bug('assignment-epochs-renewed', 9, 'a commit that crosses a new epoch is rejected', /cannot commit/, () =>
+  bug('assignment-epochs-renewed', 23, 'a commit that crosses a new epoch is rejected', /cannot commit/, () =>
     changeStored((current) => ({ ...current, assigned: heldSince(partitionsOf(current.assigned), current.epoch) })),
   ),
   bug('rebalance-timeout-ignored', 11, 'a member may keep a revoked partition for ever', NO_REST, () =>

@@ -12,7 +12,7 @@ import { replaceMethod, type PlantedBug } from './planted_bug.ts';
 /** For the bugs that seed 1 does not find. */
 const SEEDS: Readonly<Record<string, number>> = {
   'group-uncommitted-offset-read': 0,
-  'group-static-member-not-fenced': 10,
+  'group-static-member-not-fenced': 12,
   'group-generation-reused': 0,
   'group-heartbeats-ignored': 15,
   'group-topic-id-forgotten': 3,

@@ -30,7 +30,7 @@ export const stallBugs: readonly PlantedBug[] = [
   ),
   bug(
     'plan-outlives-truncation',
-    79,
+    108,
     'compaction overlooks a truncation during its flush',
     /^I7 a consumer misses/,
     () =>
