@@ -141,7 +141,7 @@ export class Decommissioning {
     if (isController && !others.some((other) => other.isController)) {
       return `Node ${nodeId} is the only controller that is left. Let another one join first.`;
     }
-    if (this.#staticVoterId === nodeId) return `Node ${nodeId} cannot give up its vote, because ${STATIC_VOTER}.`;
+    if (this.#isStaticVoter(nodeId)) return `Node ${nodeId} cannot give up its vote, because ${STATIC_VOTER}.`;
     const { problem } = this.#evacuation(nodeId);
     return problem === null ? null : `Node ${nodeId} cannot leave: ${problem}. Let another broker join first.`;
   }
@@ -188,7 +188,7 @@ export class Decommissioning {
   /** Says what the removal of a node's votes depends on. Only a member runs `VoterPromotion`. */
   #voteCondition(nodeId: number): string {
     const { metadata, group } = this.#options;
-    if (this.#staticVoterId === nodeId) return `but ${STATIC_VOTER}`;
+    if (this.#isStaticVoter(nodeId)) return `but ${STATIC_VOTER}`;
     const voters = metadata.committedVoters ?? [];
     const leader = voters.find(({ id }) => id === metadata.leadership.leaderId);
     const isStranger = leader !== undefined && group.image.nodes.get(leader.id)?.directoryId !== leader.directoryId;
@@ -201,18 +201,19 @@ export class Decommissioning {
     const { metadata, group } = this.#options;
     const mayBeIn = (voters: readonly { id: number }[] | null): boolean =>
       voters?.some(({ id }) => id === nodeId) ?? true;
-    const staticId = this.#staticVoterId;
-    const ofMetadata = staticId === null ? mayBeIn(metadata.committedVoters) : staticId === nodeId || staticId < 0;
+    const mayBeStatic = this.#isStaticVoter(nodeId) || metadata.leadership.leaderId < 0;
+    const ofMetadata = metadata.kraftVersion === 0 ? mayBeStatic : mayBeIn(metadata.committedVoters);
     return Number(ofMetadata) + Number(mayBeIn(group.member.committedVoters));
   }
 
   /**
-   * The voter of a metadata log that names no voters, or -1 while it does not lead. Null if the log names them. Such a
-   * cluster can get seeds only with a single voter, and its other nodes know that voter only as their leader.
+   * Whether the node is known as a voter of a metadata log that names no voters. A node with seeds has no
+   * `controller.quorum.voters`, so it may know only the leader.
    */
-  get #staticVoterId(): number | null {
-    const { kraftVersion, leadership } = this.#options.metadata;
-    return kraftVersion === 0 ? leadership.leaderId : null;
+  #isStaticVoter(nodeId: number): boolean {
+    const { kraftVersion, leadership, committedVoters } = this.#options.metadata;
+    const voters = committedVoters ?? this.#options.config.quorum.voters;
+    return kraftVersion === 0 && (leadership.leaderId === nodeId || voters.some(({ id }) => id === nodeId));
   }
 
   /**
@@ -303,5 +304,5 @@ const keyOf = ({ topicId, partition, state }: PartitionOfTopic): string =>
   `${topicId} ${partition} ${state.leaderEpoch}`;
 
 const STATIC_VOTER =
-  "it is the only voter of the metadata, and no other can be added before 'millrace cluster features --set kraft.version=1'";
+  "the voters of the metadata cannot change before 'millrace cluster features --set kraft.version=1'";
 const STEP_MS = 1000;

@@ -217,6 +217,16 @@ suite('a node that leaves', () => {
     assert.deepEqual(step(), [[], MemberState.LEFT]);
   });
 
+  test('stays while controller.quorum.voters names it, also if it does not lead', () => {
+    const { image, group, world, decommissioning, step, register } = leavingNode();
+    image.removeTopic(image.topicByName('t')!);
+    register(2, true);
+    Object.assign(world, { kraftVersion: 0, committedVoters: [{ id: 1 }, { id: 2 }, { id: 3 }], leaderId: 1 });
+    assert.match(decommissioning.refuse(member(2), group.image) ?? '', /kraft\.version=1/);
+    assert.deepEqual(step(), [[], MemberState.LEAVING]);
+    assert.match(decommissioning.describe(member(2))!, /kraft\.version=1/);
+  });
+
   test('must not be the last controller, or have replicas that nobody else can take', () => {
     const { group, decommissioning, image } = leavingNode();
     assert.match(decommissioning.refuse(member(1), group.image)!, /only controller/);
