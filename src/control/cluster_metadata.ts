@@ -250,6 +250,10 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
     const missing = member.describeMissing(nowMs);
     const isNew = this.log.voters.length === 0 && !knowsOfElection;
     if (missing === '' && isNew) {
+      // A node with seeds was a member already, and must not be told to found a cluster.
+      if (this.#options.config.joining !== null) {
+        return 'waiting for a cluster: no node of millrace.seeds belongs to one; add the address of a running controller there';
+      }
       return (
         'waiting for a cluster: no node of controller.quorum.bootstrap.servers belongs to one; name its controllers there, ' +
         'or format the first controller of a new cluster with --standalone'

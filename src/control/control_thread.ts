@@ -28,6 +28,7 @@ import { layFoundation, type Foundation } from './foundation.ts';
 import type { MembershipGroup } from './seeds/members/membership_group.ts';
 import { NodeLogs } from './logs/node_logs.ts';
 import { MetadataPrivacy } from './metadata_privacy.ts';
+import { MissedRecovery, otherControllers } from './quorum/missed_recovery.ts';
 import { VoterJoining } from './quorum/voter_joining.ts';
 import { NodeStatus } from './status/node_status.ts';
 import { buildRegisteredNode, type RegisteredNode } from './registration/registered_node.ts';
@@ -68,6 +69,7 @@ export class ControlThread implements ChannelHandler {
   readonly #startAndStop: StartAndStop;
   /** Null before the listeners for controllers are open, and if this node does not join a quorum by itself. */
   #joining: VoterJoining | null = null;
+  #missedRecovery: MissedRecovery | null = null;
 
   #phase: Phase = 'starting';
   #nextReportMs = 0;
@@ -211,9 +213,25 @@ export class ControlThread implements ChannelHandler {
     if (metadata.isActiveController) metadata.activated();
   }
 
-  /** Starts the shards, and opens the listeners for controllers. */
+  /** Starts the shards. A sole voter then asks whether its cluster has gone on without it. */
   #start(): void {
     spawnShards(this.#ports, this.#config, this.#foundation, (thread, failure) => this.#shardExited(thread, failure));
+    const { directories, links } = this.#foundation;
+    const { member, image, log: files } = this.#metadata;
+    const [ports, config, link] = [this.#ports, this.#config, links.toControllers];
+    const addresses = member.isSoleVoter ? otherControllers(config, image.cluster, link.listener) : [];
+    if (addresses.length === 0) return this.#openToControllers();
+    const checked = (problem: string | null): void => {
+      if (problem !== null) return this.#failed(problem);
+      // No broker could send a heartbeat so far, so their sessions begin again.
+      if (this.#metadata.isActiveController) this.#metadata.activated();
+      this.#openToControllers();
+    };
+    const { clusterId } = directories;
+    this.#missedRecovery = new MissedRecovery({ ports, config, clusterId, link, files, addresses, checked });
+  }
+
+  #openToControllers(): void {
     this.#startAndStop.listening.open(true, () => this.#becomeReachable());
     if (this.#metadata.isKnown) this.#logs.open();
     this.#wakeUp();
@@ -505,6 +523,7 @@ export class ControlThread implements ChannelHandler {
 
   #end(): void {
     this.#phase = 'ended';
+    this.#missedRecovery?.close();
     this.#node.elections.close();
     this.#requests.brokerApis.close();
     this.#requests.kafkaChecks.close();

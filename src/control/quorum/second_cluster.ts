@@ -49,7 +49,7 @@ export class SecondCluster {
 }
 
 /** Every controller answers this with the leader that it knows. */
-const WHO_LEADS = {
+export const WHO_LEADS = {
   kind: 'fetch',
   replica: { id: NO_NODE, directoryId: ZERO_UUID },
   epoch: 0,

@@ -59,7 +59,7 @@ its directories here are renamed to *-stray and are not served. To keep such top
 const REVIEW_CONFIGS =
   'Give the listed configs the values that you want, or their topics can fill the disks. Do not just remove them: the defaults may keep fewer records.';
 const REJOIN_ONLY_VOTER =
-  'If another node was the only voter and still has its disk, run millrace quorum rejoin there before it starts again. Otherwise it leads a second cluster, even if it can reach this node.';
+  'If another node was the only voter and still has its disk, run millrace quorum rejoin there before it starts again. Otherwise it leads a second cluster, unless this node runs and answers it at that start.';
 
 export function planOf(command: RepairPlan['command'], own: Survivor, source: Survivor): RepairPlan {
   const added = addedTopics(source, own).map(({ name }) => name);
@@ -97,7 +97,7 @@ export function nextSteps(
   const votes = hasMembers
     ? 'Remove each lost node with millrace leave --node ID.'
     : 'Give other controllers their votes with millrace cluster voters add, unless they join by themselves.';
-  // A node without a vote may know no voters. A single one needs no other vote, so it asks nobody before it leads.
+  // A node without a vote may know no voters. A single one needs no other vote, so it leads if nobody answers it.
   const { voterIds } = source.metadata;
   const mayLeadAlone = voterIds.length <= 1 && voterIds[0] !== own.nodeId;
   return [

@@ -152,6 +152,82 @@ test('I17: a node that is ahead of a recovery in one of its logs gets no vote in
   for (const seed of [26, 70]) recoverBehindIn('membership', seed, ['controller.quorum.auto.join.enable=true']);
 });
 
+/** Returns a stopped cluster of three controllers. The first is its only seed and its only voter. */
+function withOnlyVoter(seed: number): SeededCluster {
+  const lines = ['millrace.quorum.voters.target=1'];
+  const roles = ['broker,controller', 'broker,controller', 'broker,controller'];
+  const cluster = new SeededCluster(new World(seed), { roles, seedCount: 1, lines });
+  for (const node of cluster.nodes) {
+    node.disk.options = { ...steadyDisk, logDirs: node.disk.options.logDirs };
+    node.start();
+  }
+  assert.ok(cluster.await(() => cluster.isWhole()));
+  cluster.world.runFor(5000);
+  for (const node of cluster.nodes) node.kill();
+  return cluster;
+}
+
+function recoverOn(cluster: SeededCluster, node: SimNode): void {
+  const own = survivorOf(node);
+  assert.equal(typeof recoverQuorum(portsOf(node), node.config, own, own), 'object');
+  node.start();
+  assert.ok(cluster.await(() => node.state === 'up'));
+}
+
+test('I1: a former only voter that returns after a recovery ends before it serves anybody, and rejoins', () => {
+  for (let seed = 1; seed <= 2; seed++) {
+    const cluster = withOnlyVoter(seed);
+    const [former, survivor, third] = cluster.nodes as [SimNode, SimNode, SimNode];
+    recoverOn(cluster, survivor);
+    former.start();
+    cluster.world.runUntil(() => former.state === 'up' || former.state === 'down', 60_000);
+    assert.equal(former.state, 'down');
+    assert.match(former.exits.at(-1)!.reason, /recovered without this node.*millrace quorum rejoin/);
+    rejoinQuorum(portsOf(former), former.config, survivorOf(former));
+    // Its only seed is itself.
+    former.start();
+    assert.ok(cluster.await(() => former.log.lines.some(({ message }) => /no node of millrace\.seeds/.test(message))));
+    former.kill();
+    rejoinQuorum(portsOf(third), third.config, survivorOf(third));
+    for (const node of [former, third]) {
+      cluster.reconfigure(node, [`millrace.seeds=${survivor.host.name}:${controllerPort}`]);
+      node.start();
+    }
+    assert.ok(
+      cluster.await(() => cluster.isWhole()),
+      cluster.toString(),
+    );
+  }
+});
+
+test('the only voter starts while its members are down or wait for it, also after a recovery of its own', () => {
+  const cluster = withOnlyVoter(1);
+  const [voter, ...others] = cluster.nodes as [SimNode, ...SimNode[]];
+  voter.start();
+  assert.ok(cluster.await(() => voter.state === 'up'));
+  voter.kill();
+  recoverOn(cluster, voter);
+  for (const node of others) node.start();
+  assert.ok(cluster.await(() => cluster.isWhole()));
+  voter.kill();
+  voter.start();
+  assert.ok(cluster.await(() => cluster.isWhole()));
+});
+
+test('the only voter starts, and says so, if only a follower is left of a recovery', () => {
+  const cluster = withOnlyVoter(1);
+  const [former, survivor, third] = cluster.nodes as [SimNode, SimNode, SimNode];
+  recoverOn(cluster, survivor);
+  rejoinQuorum(portsOf(third), third.config, survivorOf(third));
+  cluster.reconfigure(third, [`millrace.seeds=${survivor.host.name}:${controllerPort}`]);
+  third.start();
+  assert.ok(cluster.await(() => third.state === 'up'));
+  survivor.kill();
+  former.start();
+  assert.ok(cluster.await(() => former.state === 'up'));
+  assert.ok(former.log.lines.some(({ message }) => message.includes('knows of a recovery')));
+});
+
 test('I13: a recovery from a log that has deleted a topic keeps the files of a node that still had it', () => {
   const scenario = forkable({ hasTopicCycle: true });
   const [node, other] = scenario.nodes.all as [SimNode, SimNode];

@@ -1,0 +1,127 @@
+import { controlClient } from '../../client/node_clients.ts';
+import type { NodeLink } from '../../client/node_links.ts';
+import { PeerTimer } from '../../client/peer_timer.ts';
+import type { Peers } from '../../client/peers.ts';
+import { addressText, isEveryAddress, isSameAddress, type Address } from '../../config/address.ts';
+import type { NodeConfig } from '../../config/node_config.ts';
+import { isAfterRecovery } from '../../consensus/other_history.ts';
+import { QuorumClient } from '../../consensus/wire/quorum_client.ts';
+import type { ClusterImage } from '../../metadata/cluster_image.ts';
+import type { QuorumLog } from '../../metadata/quorum_log.ts';
+import type { Timer } from '../../port/clock.ts';
+import { ErrorCode } from '../../protocol/errors.ts';
+import type { ControlPorts } from '../control_ports.ts';
+import { WHO_LEADS } from './second_cluster.ts';
+
+export interface MissedRecoveryOptions {
+  readonly ports: ControlPorts;
+  readonly config: NodeConfig;
+  readonly clusterId: string;
+  readonly link: NodeLink;
+  readonly files: QuorumLog;
+  /** The result of `otherControllers`. */
+  readonly addresses: readonly Address[];
+  /** Called once, in a later event, with why the node must not start, or null. */
+  readonly checked: (problem: string | null) => void;
+}
+
+/**
+ * Keeps a former only voter from leading a second cluster after `millrace quorum recover` has run on another node. It needs
+ * no other vote, so consensus would never tell it. It therefore asks the other controllers before it opens any listener.
+ *
+ * Only the word of a running leader with this cluster id stops the node, because `quorum rejoin` needs such a leader.
+ * Silence is no obstacle: the only voter often starts first, and nothing works without it.
+ */
+export class MissedRecovery {
+  readonly #options: MissedRecoveryOptions;
+  readonly #peers: Peers;
+  readonly #client: QuorumClient;
+  readonly #timer: PeerTimer;
+  readonly #deadline: Timer;
+  #lastPeer = -1;
+  #awaited = 0;
+  /** A controller that knows of a recovery, or null. */
+  #witness: Address | null = null;
+
+  constructor(options: MissedRecoveryOptions) {
+    const { ports, config, clusterId, link, addresses } = options;
+    const { requestTimeoutMs } = config.quorum;
+    this.#options = options;
+    this.#peers = controlClient(ports, config.nodeId, { link, requestTimeoutMs });
+    this.#client = new QuorumClient(this.#peers, clusterId, () => []);
+    this.#timer = new PeerTimer(this.#peers, ports.clock);
+    this.#deadline = ports.clock.schedule(Math.min(requestTimeoutMs, config.startTimeoutMs / 2), () => this.#pass());
+    for (const address of addresses) this.#ask(address, null);
+  }
+
+  /** Ends the check without calling `checked`. */
+  close(): void {
+    this.#deadline.cancel();
+    this.#timer.cancel();
+    this.#peers.close();
+  }
+
+  /** @param epoch the epoch that the node at `address` is said to lead, or null. Only its leader accepts a fetch in it. */
+  #ask(address: Address, epoch: number | null): void {
+    const { config, files, checked } = this.#options;
+    const peer = --this.#lastPeer;
+    this.#awaited++;
+    this.#peers.setAddress(peer, address);
+    this.#client.send(peer, files.group, { ...WHO_LEADS, epoch: epoch ?? 0 }, (outcome) => {
+      if (outcome.response !== null && isAfterRecovery(files, outcome.response.epoch)) {
+        const { response, leader } = outcome;
+        if (response.errorCode === ErrorCode.NONE) {
+          this.close();
+          return checked(refusal(config, response.leaderId, address));
+        }
+        this.#witness ??= address;
+        if (epoch === null) {
+          // A leader may name an address of its own that this node cannot reach.
+          this.#ask(address, response.epoch);
+          if (leader !== null && !isSameAddress(leader, address)) this.#ask(leader, response.epoch);
+        }
+      }
+      if (--this.#awaited === 0) this.#pass();
+    });
+    this.#timer.plan();
+  }
+
+  #pass(): void {
+    const { ports, checked } = this.#options;
+    this.close();
+    if (this.#witness !== null) ports.log.error(UNCONFIRMED, { controller: addressText(this.#witness) });
+    checked(null);
+  }
+}
+
+/**
+ * Returns where a recovered node could be: at the seeds or bootstrap servers, and at the registered controllers. Returns
+ * nothing if no other node belongs to the cluster.
+ */
+export function otherControllers(
+  { nodeId, quorum, listeners }: NodeConfig,
+  { brokers, controllers }: ClusterImage,
+  listener: string,
+): Address[] {
+  if ([...brokers.keys(), ...controllers.keys()].every((id) => id === nodeId)) return [];
+  const registered = [...controllers.values()]
+    .filter(({ id }) => id !== nodeId)
+    .flatMap(({ endpoints }) => endpoints.filter(({ name, host }) => name === listener && !isEveryAddress(host)))
+    .map(({ host, port }) => ({ host, port }));
+  const own = listeners.map((one) => one.advertised ?? one);
+  const all = [...quorum.bootstrapServers, ...registered];
+  return all.filter((one, at) => ![...own, ...all.slice(0, at)].some((other) => isSameAddress(one, other)));
+}
+
+function refusal({ joining }: NodeConfig, leaderId: number, address: Address): string {
+  const key = joining === null ? 'controller.quorum.bootstrap.servers' : 'millrace.seeds';
+  return (
+    `The quorum was recovered without this node, and node ${leaderId} leads it at ${addressText(address)}. This node was the ` +
+    'only voter, and would lead a second cluster. To give up its metadata and keep its partitions, run millrace quorum ' +
+    `rejoin, and make sure that ${key} has that address. To keep its metadata, see --from in millrace quorum recover --help.`
+  );
+}
+
+const UNCONFIRMED =
+  'another controller knows of a recovery of the quorum, but no leader of it answers, so this node leads; if the recovered ' +
+  'cluster is to go on, stop this node at once and run millrace quorum rejoin on it; otherwise run that on the others';
