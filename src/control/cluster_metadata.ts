@@ -232,7 +232,8 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
       // A former controller and a broker that has once started without its start file have the same kind of log.
       return (
         'no leader can be elected, because this node is the only voter and is not a controller; if other nodes lead its ' +
-        'cluster, it has begun a second history, so stop it and run millrace quorum rejoin; otherwise add controller to process.roles'
+        'cluster, it has begun a second history, so stop it and run millrace quorum rejoin, or if its meta.properties has ' +
+        'another cluster.id than theirs, move its log directories away and format it anew; otherwise add controller to process.roles'
       );
     }
     if (member.isLed) return `reading the metadata from controller ${this.leadership.leaderId}`;

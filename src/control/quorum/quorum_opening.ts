@@ -138,7 +138,8 @@ function findIgnoredVoters({ nodeId, quorum }: NodeConfig, { kraftVersion, voter
   return (
     `it names node ${nodeId} as the only controller of this cluster, but controller.quorum.voters names ` +
     `${quorum.voters.length}. If those have formed the cluster already, this node has begun a second history, such as by a ` +
-    'start without its start file. Then keep the start files, and run millrace quorum rejoin on this node. If the cluster ' +
+    'start without its start file. Then keep the start files, and run millrace quorum rejoin on this node; or if its ' +
+    'meta.properties has another cluster.id than theirs, move its log directories away and format it anew. If the cluster ' +
     'has had only this controller, replace controller.quorum.voters by controller.quorum.bootstrap.servers on all nodes. ' +
     'Then more controllers can join the running cluster.'
   );

@@ -322,7 +322,7 @@ for (const voterCount of [1, 3]) {
     controllers.wait(10_000);
     assert.equal(broker.state, voterCount === 1 ? 'up' : 'down');
     const advice = voterCount === 1 ? controllers.metadataOf(broker).describeWait(10_000) : broker.exits.at(-1)!.reason;
-    assert.match(advice, /run millrace quorum rejoin/);
+    assert.match(advice, /run millrace quorum rejoin.*another cluster\.id/);
   });
 }
 
