@@ -69,6 +69,7 @@ export class ControlThread implements ChannelHandler {
   readonly #startAndStop: StartAndStop;
   /** Null before the listeners for controllers are open, and if this node does not join a quorum by itself. */
   #joining: VoterJoining | null = null;
+  /** Null unless this node waits for that check. It watches no broker meanwhile, because none can reach it. */
   #missedRecovery: MissedRecovery | null = null;
 
   #phase: Phase = 'starting';
@@ -222,6 +223,7 @@ export class ControlThread implements ChannelHandler {
     const addresses = member.isSoleVoter ? otherControllers(config, image.cluster, link.listener) : [];
     if (addresses.length === 0) return this.#openToControllers();
     const checked = (problem: string | null): void => {
+      this.#missedRecovery = null;
       if (problem !== null) return this.#failed(problem);
       // No broker could send a heartbeat so far, so their sessions begin again.
       if (this.#metadata.isActiveController) this.#metadata.activated();
@@ -323,12 +325,13 @@ export class ControlThread implements ChannelHandler {
     if (this.#phase === 'opening' && this.#metadata.opening.size === 0) this.#listen();
     if (this.#phase === 'electing' && leaderships.count === 0) this.#becomeReady();
     if (this.#stopAsked && MAY_STOP.has(this.#phase)) this.#prepareStop(nowMs);
+    const isAsking = this.#missedRecovery !== null;
     // Once the listeners are closed, the silence of the other brokers means nothing.
     if (this.#isStopping) brokerWatch.stop();
-    else if (this.#config.roles.includes('controller')) brokerWatch.tick(nowMs);
-    if (this.#metadata.isActiveController && !this.#isStopping) brokers.tick(nowMs);
+    else if (this.#config.roles.includes('controller') && !isAsking) brokerWatch.tick(nowMs);
+    if (this.#metadata.isActiveController && !this.#isStopping && !isAsking) brokers.tick(nowMs);
     else brokers.rest();
-    elections.tick(nowMs, this.#metadata.isActiveController && !this.#isStopping);
+    elections.tick(nowMs, this.#metadata.isActiveController && !this.#isStopping && !isAsking);
     isr.tick(nowMs);
     if (this.#metadata.isActiveController && !this.#isStopping) this.#security.tick(nowMs);
     this.#privacy.tick(nowMs);

@@ -50,7 +50,8 @@ export class MissedRecovery {
     this.#peers = controlClient(ports, config.nodeId, { link, requestTimeoutMs });
     this.#client = new QuorumClient(this.#peers, clusterId, () => []);
     this.#timer = new PeerTimer(this.#peers, ports.clock);
-    this.#deadline = ports.clock.schedule(Math.min(requestTimeoutMs, config.startTimeoutMs / 2), () => this.#pass());
+    // A distant or busy node gets the timeout for each step of TLS and the login. That must not fail the start.
+    this.#deadline = ports.clock.schedule(config.startTimeoutMs / 2, () => this.#pass());
     for (const address of addresses) this.#ask(address, null);
   }
 
@@ -63,12 +64,15 @@ export class MissedRecovery {
 
   /** @param epoch the epoch that the node at `address` is said to lead, or null. Only its leader accepts a fetch in it. */
   #ask(address: Address, epoch: number | null): void {
-    const { config, files, checked } = this.#options;
+    const { ports, config, files, checked } = this.#options;
     const peer = --this.#lastPeer;
     this.#awaited++;
     this.#peers.setAddress(peer, address);
     this.#client.send(peer, files.group, { ...WHO_LEADS, epoch: epoch ?? 0 }, (outcome) => {
-      if (outcome.response !== null && isAfterRecovery(files, outcome.response.epoch)) {
+      if (outcome.response === null) {
+        const isHarmless = outcome.isUnreachable || outcome.why === 'INCONSISTENT_CLUSTER_ID';
+        if (!isHarmless) ports.log.warn(UNASKED, { controller: addressText(address), why: outcome.why });
+      } else if (isAfterRecovery(files, outcome.response.epoch)) {
         const { response, leader } = outcome;
         if (response.errorCode === ErrorCode.NONE) {
           this.close();
@@ -122,6 +126,7 @@ function refusal({ joining }: NodeConfig, leaderId: number, address: Address): s
   );
 }
 
+const UNASKED = 'cannot ask a controller whether the quorum was recovered without this node, which is its only voter';
 const UNCONFIRMED =
   'another controller knows of a recovery of the quorum, but no leader of it answers, so this node leads; if the recovered ' +
   'cluster is to go on, stop this node at once and run millrace quorum rejoin on it; otherwise run that on the others';

@@ -15,6 +15,7 @@ import { SimClock } from '../ports/sim_clock.ts';
 import { SimEntropy } from '../ports/sim_entropy.ts';
 import { simKernels } from '../ports/sim_kernels.ts';
 import { steadyDisk } from '../ports/disk_faults.ts';
+import { steadyNetwork } from '../ports/internet.ts';
 import { World } from '../ports/world.ts';
 import { SeededCluster } from '../seeded_cluster.ts';
 import { SimNode } from '../sim_node.ts';
@@ -179,9 +180,13 @@ test('I1: a former only voter that returns after a recovery ends before it serve
     const cluster = withOnlyVoter(seed);
     const [former, survivor, third] = cluster.nodes as [SimNode, SimNode, SimNode];
     recoverOn(cluster, survivor);
+    // With the second seed, the whole check takes longer than one request may.
+    const { options } = cluster.internet;
+    if (seed === 2) cluster.internet.options = { ...steadyNetwork, delayMs: [500, 500], segmentation: 'whole' };
     former.start();
     cluster.world.runUntil(() => former.state === 'up' || former.state === 'down', 60_000);
     assert.equal(former.state, 'down');
+    cluster.internet.options = options;
     assert.match(former.exits.at(-1)!.reason, /recovered without this node.*millrace quorum rejoin/);
     rejoinQuorum(portsOf(former), former.config, survivorOf(former));
     // Its only seed is itself.
