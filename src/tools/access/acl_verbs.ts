@@ -64,7 +64,10 @@ export async function deleteMatches(
     throw new AdminError('not-found', `no ACL matches; ${advice}`);
   }
   const text = listing(matches, COLUMNS, '');
-  if (options.dryRun) return { text, facts: { acls: matches }, note: 'Nothing was changed.\n' };
+  if (options.dryRun) {
+    const warnings = spellingWarnings(items, options);
+    return { text, facts: { acls: matches }, warnings, note: 'Nothing was changed.\n' };
+  }
   await session.confirm(`Delete ${countText(matches.length, 'ACL')}?`, text);
   const { acls } = await deleteAcls(cluster, matches);
   const report = {

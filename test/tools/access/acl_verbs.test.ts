@@ -51,9 +51,11 @@ test('a deletion by host warns of the ACLs that spell that host differently', as
       return { filterResults: [{ errorCode: 0, matchingAcls: [{ errorCode: 0, ...topic('t'), ...acls[0] }] }] };
     },
   } as unknown as ClusterClient;
-  const remove = (principal: string, host = '::1') =>
-    deleteMatches(cluster, { principal: [principal], host: [host] }, { confirm: () => Promise.resolve() });
-  match((await remove(ENTRY.principal)).warnings?.join() ?? '', /^[^,]+, use --host 0:0:0:0:0:0:0:1$/);
+  const remove = (principal: string, host = '::1', dryRun = false) =>
+    deleteMatches(cluster, { principal: [principal], host: [host], dryRun }, { confirm: () => Promise.resolve() });
+  for (const dryRun of [true, false]) {
+    match((await remove(ENTRY.principal, '::1', dryRun)).warnings?.join() ?? '', /^[^,]+, use --host 0:0:0:0:0:0:0:1$/);
+  }
   await rejects(remove(ENTRY.principal), /no ACL matches; .* use --host 0:0:0:0:0:0:0:1$/);
   await rejects(remove('User:bob'), /no ACL matches; prefixes/);
   hosts = ['10.0.0.1', '::ffff:10.0.0.1', '10.0.0.1/32', '10.0.0.1/31'];
