@@ -234,6 +234,21 @@ describe('the console of a cluster', { skip }, () => {
     await ui.row('3', '6');
   });
 
+  test('the button of a change tells the truth in a browser that translates pages', async () => {
+    await ui.press('Reset offsets');
+    const button = ui.page.locator('dialog button.primary');
+    await button.waitFor();
+    // Chrome's translator wraps a copy of each text like this.
+    await ui.page.evaluate(`{
+      const button = document.querySelector('dialog button.primary');
+      if (button.translate) button.innerHTML = '<font>' + button.innerHTML + '</font>';
+    }`);
+    await ui.press('Show the effect');
+    await ui.see('reads 3 again');
+    equal(await button.textContent(), 'Set these offsets');
+    await ui.finish('Close');
+  });
+
   test('a plan outlasts a timeout, but not a conflict or its topic', async () => {
     await ui.press('Reset offsets');
     await ui.press('Show the effect');
