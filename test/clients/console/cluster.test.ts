@@ -459,6 +459,18 @@ describe('the console of a cluster', { skip }, () => {
     await ui.press('Close');
   });
 
+  test('the list of records does not cut a character in half', async () => {
+    const value = { encoding: 'text', data: `${'x'.repeat(199)}😀y` };
+    const record = { partition: 0, offset: 77, timestampMs: 1, key: null, value, headers: [], sizeBytes: 204 };
+    const event = { records: [record], warnings: [], missing: [], cursor: null, stop: 'end' };
+    const body = `data: ${JSON.stringify(event)}\n\nevent: end\ndata: {}\n\n`;
+    await ui.page.route('**/records/search', (route) => route.fulfill({ contentType: 'text/event-stream', body }), {
+      times: 1,
+    });
+    await ui.visit('topic?name=notes&query=x');
+    match(await (await ui.row('77')).innerText(), /x…/);
+  });
+
   test('the next page of records gets the focus', async () => {
     const producer = kafka.producer();
     await using _leaving = { [Symbol.asyncDispose]: () => producer.disconnect() };

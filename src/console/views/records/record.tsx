@@ -75,7 +75,7 @@ function Whole({ part, content, file }: { part: 'key' | 'value'; content: Conten
   const [text, hasMore] = useMemo(() => {
     if (form === 'Hex') return [hexDump(raw.subarray(0, length)), raw.length > length];
     const all = form === 'JSON' ? json! : new TextDecoder('utf-8', { ignoreBOM: true }).decode(raw);
-    return [all.slice(0, length).split('\n').map(visibleText).join('\n'), all.length > length];
+    return [beginningOf(all, length).split('\n').map(visibleText).join('\n'), all.length > length];
   }, [content, form, length]);
   const buttons = (
     <div class="row forms">
@@ -106,7 +106,7 @@ function Whole({ part, content, file }: { part: 'key' | 'value'; content: Conten
 /** The beginning of some bytes. `length` is a multiple of four, so that base64 can be cut there. */
 export function Glimpse({ of, length = 200 }: { of: Content | null; length?: number }): VNode {
   if (of === null) return <i class="muted">null</i>;
-  const data = of.data.slice(0, length);
+  const data = beginningOf(of.data, length);
   const more = of.data.length > length ? '…' : '';
   if (of.encoding === 'text') {
     return (
@@ -124,6 +124,9 @@ export function Glimpse({ of, length = 200 }: { of: Content | null; length?: num
     </>
   );
 }
+
+/** Half of a surrogate pair would appear as U+FFFD, as if the record were damaged. */
+const beginningOf = (text: string, length: number): string => text.slice(0, length).replace(/\p{Surrogate}$/u, '');
 
 const HEADER_COLUMNS: Column<TopicRecord['headers'][number]>[] = [
   { title: 'Header', cell: ({ key }) => <Glimpse of={key} length={FIRST_SHOWN} /> },
