@@ -107,6 +107,9 @@ function variantsOf(schema: JsonSchema): JsonSchema[] {
 function valueOf(name: string, texts: readonly string[], field: JsonSchema): unknown {
   const variants = variantsOf(field);
   const list = variants.find(({ type }) => type === 'array');
+  if (list !== undefined && texts.some((text) => /^\d+(?: *, *\d+)+$/.test(text))) {
+    throw invalid(`${name} takes no commas; repeat the name for each value, as in ${name}=0&${name}=1`);
+  }
   if (list !== undefined) return texts.map((text) => valueOf(name, [text], list.items as JsonSchema));
   if (texts.length > 1) throw invalid(`${name} is given more than once`);
   const text = texts[0]!;

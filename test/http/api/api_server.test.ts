@@ -20,6 +20,7 @@ test('parameters get the types of their schema, and bad input is named', async (
   const cases: [Parameters<typeof ask>, number, RegExp][] = [
     [['GET /things/a?partitions='], 400, /partitions.0 must be a number/],
     [['GET /things/a?partitions=secret'], 400, /^(?!.*secret).*must be a number/],
+    [['GET /things/a?partitions=0,1'], 400, /repeat the name for each value, as in partitions=0&partitions=1/],
     [['GET /things/a?partitions=9007199254740993'], 400, /9007199254740993/],
     [['GET /things/a?name=b'], 400, /name is given more than once/],
     [['POST /things/a', {}, { name: 'b' }], 400, /name differs between the path and the body/],
