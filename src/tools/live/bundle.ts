@@ -1,4 +1,6 @@
-import { open, rm } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { access, constants, open, rm } from 'node:fs/promises';
+import { dirname } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { createTar } from 'nanotar';
 import { AdminError, orFailure } from '../../admin/admin_error.ts';
@@ -19,6 +21,7 @@ export async function writeBundle(cluster: ClusterClient, output: Output, path?:
   const time = new Date().toISOString();
   const folder = `millrace-debug-${time.replace(/[-:]|\.\d+/g, '')}`;
   const file = path ?? `${folder}.tar.gz`;
+  await checkWritable(file);
   const contents = new Map<string, object>();
   const problems: string[] = [];
   const unsupported: string[] = [];
@@ -70,6 +73,12 @@ function masked(this: { readonly isSensitive?: boolean }, key: string, value: un
   });
 }
 
+/** Gathering can take long in an outage, so a wrong name must fail before it. */
+async function checkWritable(file: string): Promise<void> {
+  if (existsSync(file)) throw existsError(file);
+  await access(dirname(file), constants.W_OK).catch((error: Error) => Promise.reject(writeError(file, error)));
+}
+
 async function writeNew(file: string, bytes: Uint8Array): Promise<void> {
   let isCreated = false;
   try {
@@ -79,8 +88,12 @@ async function writeNew(file: string, bytes: Uint8Array): Promise<void> {
   } catch (error) {
     if (isCreated) await rm(file, { force: true });
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw writeError(file, error as Error);
-    throw new AdminError('invalid', `${file} exists already; name a new file`);
+    throw existsError(file);
   }
+}
+
+function existsError(file: string): AdminError {
+  return new AdminError('invalid', `${file} exists already; name a new file`);
 }
 
 /** `tar` keeps the owner if root unpacks the archive, and nanotar's default is whoever has the id 1000. */

@@ -38,6 +38,12 @@ test('a dash or an empty name is refused before anything is gathered', async () 
   }
 });
 
+test('a file that exists or has no directory is refused before anything is gathered', async () => {
+  const write = (path: string) => writeBundle({} as ClusterClient, { say() {}, complain() {} }, path);
+  await rejects(write(import.meta.filename), /exists already; name a new file/);
+  await rejects(write(join(import.meta.dirname, 'missing', 'bundle.tar.gz')), /cannot write to .*ENOENT/);
+});
+
 test('the files belong to no other user if root unpacks them', async (t) => {
   const { tar } = await bundleWriter(t)({});
   const [userId, groupId] = [108, 116].map((at) => tar.toString('latin1', at, at + 7));
