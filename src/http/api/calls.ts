@@ -77,19 +77,27 @@ export class Calls {
       await checkLogin();
       const isChange = route.method !== 'GET' && route.changesNothing?.(input) !== true;
       if (isChange && config.http.api.mode === 'read-only') throw new HttpError(403, READ_ONLY);
-      const checkWanted = async (): Promise<void> => {
-        if (isChange && (await caller.hasLeft())) throw new HttpError(400, ABANDONED);
-      };
       // The request may have waited while this node was frozen, and a proxy may have repeated it elsewhere long ago.
-      await checkWanted();
+      if (isChange) await checkClientWaits(caller);
       const { cluster: shared, giveBack } = this.#clients.borrow(isSecured ? { principal, address } : undefined);
       held.push(giveBack);
       // A change can wait long for the controller, and the user's other requests must not queue behind it.
       const cluster = isChange ? shared.fork() : shared;
       if (isChange) held.push(() => cluster[Symbol.dispose]());
-      const rights = this.#rightsOf(new Session(principal, address), checkLogin, checkWanted);
-      const quota = this.#quotas.of(principal, address);
-      const user = { principal, address, cluster, ...rights, checkLogin, quota };
+      const session = new Session(principal, address);
+      const user: ApiUser = {
+        principal,
+        address,
+        cluster,
+        quota: this.#quotas.of(principal, address),
+        may: (operation, resource, name) => this.#authorizer.wouldAllow(session, operation, resource, name),
+        checkLogin,
+        checkPermission: async (operation, topic) => {
+          await checkLogin();
+          this.#checkAcls(session, operation, topic);
+          if (isChange) await checkClientWaits(caller);
+        },
+      };
       const call: ApiCall<unknown> = { input, signal, user };
       const explain = (error: unknown): HttpError => failureOf(error, route.path, this.#rareLog);
       const note = (status: number): void => void (isChange && this.#logChange(admitted, input, status));
@@ -109,7 +117,7 @@ export class Calls {
         throw new HttpError(503, isChange ? `${TOO_LATE}; the change may still take effect` : TOO_LATE);
       }
       // A slow client holds its response for long, so that is kept outside the heap, and counted.
-      const body = quota.charge(() => Buffer.from(`${jsonText(output ?? {}, { isChange })}\n`));
+      const body = user.quota.charge(() => Buffer.from(`${jsonText(output ?? {}, { isChange })}\n`));
       if (!isChange) caller.whenSent(this.#responses.take(principal, Math.min(body.length, RESPONSE_BYTES_MAX.ofUser)));
       return new Response(body, { headers: { 'content-type': 'application/json' } });
     } finally {
@@ -118,19 +126,9 @@ export class Calls {
     }
   }
 
-  #rightsOf(
-    session: Session,
-    checkLogin: () => Promise<void>,
-    checkWanted: () => Promise<void>,
-  ): Pick<ApiUser, 'may' | 'checkPermission'> {
-    return {
-      may: (operation, resource, name) => this.#authorizer.wouldAllow(session, operation, resource, name),
-      checkPermission: async (operation, topic) => {
-        await checkLogin();
-        if (this.#authorizer.allows(session, Operation[operation], Resource.Topic, topic)) return checkWanted();
-        throw rejectionOf({ errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED }, `topic ${topic}`, operation);
-      },
-    };
+  #checkAcls(session: Session, operation: 'Read' | 'Write' | 'Delete', topic: string): void {
+    if (this.#authorizer.allows(session, Operation[operation], Resource.Topic, topic)) return;
+    throw rejectionOf({ errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED }, `topic ${topic}`, operation);
   }
 
   /** Returns the signal of a call, and when its response is over. `checkLogin` rejects if the login has ended. */
@@ -180,6 +178,10 @@ export class Calls {
 export async function checkReadable({ node, clock }: HttpHost): Promise<void> {
   const why = await node?.whyUnreadable(clock);
   if (why) throw new HttpError(503, why);
+}
+
+async function checkClientWaits(caller: Caller): Promise<void> {
+  if (await caller.hasLeft()) throw new HttpError(400, ABANDONED);
 }
 
 /** The fields that say what a change is about. Others may have passwords, secret configs or records. */
