@@ -1,44 +1,52 @@
+import { comparePartitions } from '../../../admin/partitions.ts';
 import type { FetchedEnds } from '../../../admin/records/record_reader.ts';
 import type { TopicPartition } from '../../../admin/shapes/topics.ts';
 import type { Clock } from '../../../port/clock.ts';
 import { heldWarning } from './spans.ts';
+
+/** The oldest open transaction of a partition. */
+interface Hold {
+  readonly place: TopicPartition;
+  /** The last stable offset, which moves when the transaction ends. Null until a fetch has shown it. */
+  readonly offset: number | null;
+  /** Monotonic. −Infinity if the transaction is older than the stream. */
+  readonly sinceMs: number;
+  readonly isReported: boolean;
+}
 
 /** Knows the partitions of a live stream whose newest records an open transaction holds back. */
 export class Holds {
   /** How often a partition has entered or left the warning. */
   changes = 0;
   readonly #clock: Pick<Clock, 'monotonicMs'>;
-  readonly #reported: Map<number, TopicPartition>;
-  /** By partition: since when its last stable offset has stood below its high watermark. */
-  readonly #stands = new Map<number, { readonly offset: number; readonly sinceMs: number }>();
+  /** By partition. */
+  readonly #holds = new Map<number, Hold>();
 
   /** @param atStart the partitions that are held back when the stream begins */
   constructor(clock: Pick<Clock, 'monotonicMs'>, atStart: readonly TopicPartition[]) {
     this.#clock = clock;
-    this.#reported = new Map(atStart.map((one) => [one.partition, one]));
+    for (const place of atStart) {
+      this.#holds.set(place.partition, { place, offset: null, sinceMs: -Infinity, isReported: true });
+    }
   }
 
   /** Takes the ends that a fetch has shown. Returns true if that changes the warning. */
   readonly note = (place: TopicPartition, { lastStableOffset: offset, highWatermark }: FetchedEnds): boolean => {
-    const { partition } = place;
     const nowMs = this.#clock.monotonicMs();
-    const before = this.#stands.get(partition);
+    const before = this.#holds.get(place.partition);
     const isOpen = offset >= 0 && offset < highWatermark;
-    if (!isOpen) this.#stands.delete(partition);
-    else if (before?.offset !== offset) this.#stands.set(partition, { offset, sinceMs: nowMs });
-    const wasHeld = this.#reported.has(partition);
-    const isHeld =
-      isOpen && (before ? before.offset === offset && (wasHeld || nowMs - before.sinceMs >= HELD_MS) : wasHeld);
-    if (isHeld === wasHeld) return false;
-    if (isHeld) this.#reported.set(partition, place);
-    else this.#reported.delete(partition);
+    const sinceMs = before?.offset === offset || before?.offset === null ? before.sinceMs : nowMs;
+    const isReported = isOpen && nowMs - sinceMs >= HELD_MS;
+    if (isOpen) this.#holds.set(place.partition, { place, offset, sinceMs, isReported });
+    else this.#holds.delete(place.partition);
+    if (isReported === (before?.isReported ?? false)) return false;
     this.changes++;
     return true;
   };
 
   warnings(): string[] {
-    const held = [...this.#reported.values()].sort((one, other) => one.partition - other.partition);
-    return held.length === 0 ? [] : [heldWarning(held)];
+    const held = [...this.#holds.values()].flatMap(({ place, isReported }) => (isReported ? place : []));
+    return held.length === 0 ? [] : [heldWarning(held.sort(comparePartitions))];
   }
 }
 
