@@ -53,9 +53,7 @@ export class GroupMember {
   readonly #patienceMs: number;
   readonly #hooks: MemberHooks;
   /** The offsets that are not committed yet. */
-  readonly #marked = new Map<string, PartitionOffset>();
-  /** Whether the member has marked more than its start since it joined. */
-  #hasRead = false;
+  readonly #marked = new Map<string, PartitionOffset & { isStart: boolean }>();
   #memberId = '';
   #generationId = -1;
   /** The client that sends the heartbeats of this generation. */
@@ -94,7 +92,6 @@ export class GroupMember {
     if (this.#failure !== null) throw this.#failure;
     this.#heart?.[Symbol.dispose]();
     this.#marked.clear();
-    this.#hasRead = false;
     this.#refusedSyncs = 0;
     const heart = (this.#heart = this.#cluster.fork());
     const attempt = () => this.#atCoordinator(heart, (nodeId) => this.#joinWatching(heart, nodeId, signal));
@@ -195,20 +192,15 @@ export class GroupMember {
     return self !== undefined && progressOf(self, group) !== 'settled';
   }
 
-  /** Declares that all records before this offset are dealt with. */
-  mark(position: PartitionOffset): void {
-    this.markStart(position);
-    this.#hasRead = true;
-  }
-
-  /** Declares where the member begins to read. */
-  markStart(position: PartitionOffset): void {
-    this.#marked.set(partitionName(position), { ...position });
+  /** Declares that all records before this offset are dealt with, or with `isStart` that the member begins there. */
+  mark(position: PartitionOffset, { isStart = false } = {}): void {
+    this.#marked.set(partitionName(position), { ...position, isStart });
   }
 
   /** Commits what was marked. Returns false if the group has gone on without this member. */
   async commit(): Promise<boolean> {
     if (this.#marked.size === 0) return true;
+    const hasRead = this.#marked.values().some(({ isStart }) => !isStart);
     const heart = this.#heart!;
     // After a failure there is only one attempt, so look up the coordinator first: it may have moved.
     const nextCoordinator = this.#coordinatorSearch(heart, this.#failure === null ? this.#coordinator : null);
@@ -228,7 +220,7 @@ export class GroupMember {
     } catch (error) {
       if (!(error instanceof AdminError)) throw error;
       this.#isCutOff = isUnanswered(this.#failure) && isUnanswered(error);
-      const what = this.#hasRead ? 'cannot commit, so some records will be read again' : 'cannot commit where to begin';
+      const what = hasRead ? 'cannot commit, so some records will be read again' : 'cannot commit where to begin';
       throw new AdminError(error.kind, `${what}: ${why}`);
     }
   }

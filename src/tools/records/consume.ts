@@ -233,7 +233,7 @@ async function readAssignment(
   // If no record followed a cut, the old commit would stay, and other clients would skip the records up to it.
   const cut = ranges.filter(({ offset }, at) => offset < (committed[at]?.offset ?? 0));
   // Each commit also stores the first partition count, which a reset or another client may have erased.
-  for (const range of reading.from === 'start' ? [...fresh, ...cut] : ranges) member.markStart(range);
+  for (const range of reading.from === 'start' ? [...fresh, ...cut] : ranges) member.mark(range, { isStart: true });
   // Without this commit, a run after a crash would apply `--from` again, and skip the records in between.
   if (reading.from !== 'start' && !(await member.commitStart())) return false;
   reading.tell(

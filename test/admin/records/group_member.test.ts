@@ -440,7 +440,7 @@ test('a failed commit says that records will be read again only if some were rea
   const cluster = clusterWith(() => ({ topics: [{ name: 't', partitions }] }));
   const member = new GroupMember(cluster, 'g', [TOPIC], 30);
   await member.join(AbortSignal.abort());
-  member.markStart({ topic: 't', partition: 0, offset: 0 });
+  member.mark({ topic: 't', partition: 0, offset: 0 }, { isStart: true });
   await rejects(member.commit(), /cannot commit where to begin: .* Read on the topic/);
   member.mark({ topic: 't', partition: 0, offset: 1 });
   await rejects(member.commit(), /will be read again: .* Read on the topic/);
