@@ -32,8 +32,8 @@ export interface OffsetCleanupOptions {
 /** Removes offsets that nobody needs any more, and groups that have nothing left. All of it is done in steps. */
 export class OffsetCleanup {
   readonly #options: OffsetCleanupOptions;
-  readonly #next: Deadline;
-  readonly #retry: Deadline;
+  readonly #nextCheck: Deadline;
+  readonly #nextSweep: Deadline;
   readonly #loadedMs: number;
   /** Deleted topics that the next sweep must look for. Null if it must look at all offsets. */
   #unswept: Set<string> | null = null;
@@ -44,8 +44,8 @@ export class OffsetCleanup {
   constructor(options: OffsetCleanupOptions) {
     this.#options = options;
     this.#loadedMs = options.clock.wallMs();
-    this.#next = options.deadlines.create(() => this.#check());
-    this.#retry = options.deadlines.create(() => this.#sweep());
+    this.#nextCheck = options.deadlines.create(() => this.#check());
+    this.#nextSweep = options.deadlines.create(() => this.#sweep());
   }
 
   /**
@@ -59,8 +59,8 @@ export class OffsetCleanup {
 
   stop(): void {
     this.#isStopped = true;
-    this.#next.close();
-    this.#retry.close();
+    this.#nextCheck.close();
+    this.#nextSweep.close();
   }
 
   /** Removes the offsets of topics that were added to `deletedTopics`. */
@@ -109,10 +109,10 @@ export class OffsetCleanup {
     );
   }
 
-  /** Only this coordinator knows that offsets without a topic id are those of a former topic. So it tries again soon. */
+  /** Tries again soon, because the next coordinator would take offsets without a topic id for those of the new topic. */
   #sweepAgainLater(): void {
     this.#unswept = null;
-    this.#retry.set(this.#options.clock.monotonicMs() + this.#retryMs);
+    this.#nextSweep.set(this.#options.clock.monotonicMs() + this.#retryMs);
     this.#retryMs = Math.min(2 * this.#retryMs, RETRY_MS_MAX);
   }
 
@@ -151,7 +151,7 @@ export class OffsetCleanup {
   }
 
   #scheduleNext(): void {
-    this.#next.set(this.#options.clock.monotonicMs() + this.#options.checkIntervalMs);
+    this.#nextCheck.set(this.#options.clock.monotonicMs() + this.#options.checkIntervalMs);
   }
 
   #check(): void {
