@@ -13,7 +13,7 @@ export function coversAddress({ host }: Acl, address: string): boolean {
 export function isSameHost(one: string, other: string): boolean {
   const [first, second] = [parseNetwork(one), parseNetwork(other)];
   if (first === null || second === null) return one === other;
-  // `hostCovers` compares a plain IPv4 host as text, so the other spelling must get its turn.
+  // Both directions are needed, because `hostCovers` compares a plain IPv4 host only as text.
   return first.bits === second.bits && (hostCovers(one, other, second.octets) || hostCovers(other, one, first.octets));
 }
 

@@ -30,8 +30,8 @@ export class ProducerReport {
   }
 
   /**
-   * Logs the result of a leader's request, which does not say who the producer is. A fenced producer is named when it aborts.
-   * A forgotten one sends nothing more, so it is logged here.
+   * Like `answered`, for a leader's request, which does not name the producer's client. A fenced producer is logged later, with
+   * its client, when it aborts. A producer whose id is forgotten sends nothing more, so it is logged now.
    */
   answeredLeader(id: string, errorCode: ErrorCode): void {
     if (errorCode === ErrorCode.INVALID_PRODUCER_ID_MAPPING) this.#rejections.rejected(id, UNKNOWN_CLIENT, FORGOTTEN);

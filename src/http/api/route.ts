@@ -27,9 +27,9 @@ export interface ApiUser {
   /** Checks the present ACLs, for figures that do not come through `cluster`. A denial is not logged. */
   may(operation: Operation, resource: Resource, name: string): boolean;
   /**
-   * Rejects if the login has ended, or if the newest ACLs forbid this to the records of a topic. A denial is logged. The
-   * leader checks the ACLs too, but has old ones while it is cut off or its disk is full.
-   * In a change it also rejects if the client has left, because preparing the change can wait seconds for a leader.
+   * Rejects if the login has ended, if the newest ACLs forbid this to the records of a topic, or if the client of a change has
+   * left. Call it after any wait for a leader. A denial is logged. The leader checks the ACLs too, but has old ones while it is
+   * cut off or its disk is full.
    */
   checkPermission(operation: 'Read' | 'Write' | 'Delete', topic: string): Promise<void>;
   /** Rejects if the login has ended. Waits while the node may have old ACLs, so call it between a pause and `may`. */

@@ -11,17 +11,13 @@ import { topicRoutes } from './routes/topics.ts';
 /** Builds the operations on the cluster, at the first use of the API. Of two paths that fit, the earlier one counts. */
 export function buildRoutes(host: ApiHost): readonly ApiRoute[] {
   return [
-    // The cluster as a whole
     ...liveRoutes(host),
-    // Topics and brokers
     ...topicRoutes,
     ...brokerRoutes(host),
     ...reassignmentRoutes,
-    // Groups, transactions and security
     ...groupRoutes,
     ...transactionRoutes(host),
     ...securityRoutes,
-    // Records
     ...recordRoutes(host),
   ];
 }

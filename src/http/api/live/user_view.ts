@@ -95,7 +95,7 @@ export class UserView {
   #lacksLags(groups: readonly GroupLoad[]): boolean {
     const { missing } = this.state;
     if (groups.length === 0) return missing.length > 0;
-    // A broker of Apache Kafka never tells its part, so the sum does not fall.
+    // Brokers of Apache Kafka are always missing. That is no outage, and the sum does not fall.
     if (missing.every(isForeign)) return false;
     const needed = new Set(groups.flatMap(({ topics }) => topics.map(({ topic }) => topic.name))).add(OFFSETS_TOPIC);
     return this.#joined.topics.some(

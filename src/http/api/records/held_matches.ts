@@ -28,6 +28,7 @@ export function heldBatch(shares: Shares, principal: string, signal: AbortSignal
   return (bytes) => {
     signal.throwIfAborted();
     giveBack?.();
+    // `take` can throw, and the abort must not give the old amount back again.
     giveBack = null;
     giveBack = shares.take(principal, bytes);
   };
