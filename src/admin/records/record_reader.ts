@@ -55,8 +55,8 @@ export class RecordReader implements Disposable {
   readonly #busyLeaders = new Set<number>();
   /** The leader that was last asked for each range. Only its response counts, because another log can have other records. */
   readonly #lastAsked = new Map<ReadRange, number>();
-  /** The time that the failed attempts since the last success have taken. */
-  readonly #failedMs = new Map<ReadRange, number>();
+  /** The time that the failed attempts since the last success have taken, and when the last of them ended. */
+  readonly #outages = new Map<ReadRange, { readonly failedMs: number; readonly endMs: number }>();
   /** The ranges that have got records from this reader. */
   readonly #begun = new Set<ReadRange>();
   readonly #ready: FetchedRecords[] = [];
@@ -135,11 +135,14 @@ export class RecordReader implements Disposable {
     const { clock, requestTimeoutMs } = this.#cluster.options;
     await this.#cluster.pause(RETRY_MS);
     await this.#findLeaders();
+    const endMs = clock.monotonicMs();
     for (const range of ranges) {
-      const failedMs = (this.#failedMs.get(range) ?? 0) + clock.monotonicMs() - sinceMs;
+      const before = this.#outages.get(range);
+      // A fetch can hang at a former leader while later attempts fail, and that time must count only once.
+      const failedMs = before ? before.failedMs + endMs - Math.max(sinceMs, before.endMs) : endMs - sinceMs;
       // One attempt can use up all patience, if its leader hangs or this process is suspended.
-      if (this.#failedMs.has(range) && failedMs > (this.#options.patienceMs ?? requestTimeoutMs)) throw error;
-      this.#failedMs.set(range, failedMs);
+      if (before && failedMs > (this.#options.patienceMs ?? requestTimeoutMs)) throw error;
+      this.#outages.set(range, { failedMs, endMs });
     }
   }
 
@@ -210,7 +213,7 @@ export class RecordReader implements Disposable {
   }
 
   #take(range: ReadRange, fetched: FetchedPartition): void {
-    this.#failedMs.delete(range);
+    this.#outages.delete(range);
     if (fetched.divergingEpoch.endOffset >= 0) return this.#goBack(range, fetched);
     if (this.#options.sawEnds?.(range, fetched)) this.#yieldEmpty(range);
     if (!fetched.records?.length || !this.#ranges.delete(range)) return;

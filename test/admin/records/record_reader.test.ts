@@ -1,5 +1,6 @@
-import { deepEqual, equal, match, rejects } from 'node:assert/strict';
+import { deepEqual, equal, match, ok, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
+import { AdminError } from '../../../src/admin/admin_error.ts';
 import type { ClusterClient } from '../../../src/admin/cluster_client.ts';
 import { RecordReader } from '../../../src/admin/records/record_reader.ts';
 import { uuidOfWords } from '../../../src/base/uuid.ts';
@@ -167,6 +168,30 @@ test('drops the late response of a former leader once it has asked the new one',
   const ranges = [0, 1].map((partition) => ({ topic: 't', partition, offset: 0, endOffset: Infinity }));
   using reader = new RecordReader({ fork: () => fork } as unknown as ClusterClient, ranges, { signal: end.signal });
   equal((await Array.fromAsync(reader)).length, 0);
+});
+
+test('a fetch that hangs at a former leader does not shorten the wait for the next one', async () => {
+  const hanging = Promise.withResolvers<never>();
+  let nowMs = 0;
+  const states = () => [nowMs < 10_000 ? 1 : -1, 2].map((leaderId, partitionIndex) => ({ partitionIndex, leaderId }));
+  const fork = {
+    options: { clock: { monotonicMs: () => nowMs } },
+    retrying: (work: () => unknown) => work(),
+    metadata: () => ({ topics: [{ name: 't', errorCode: 0, partitions: states() }] }),
+    async ask(leaderId: number) {
+      if (leaderId === 1) return hanging.promise;
+      await new Promise(setImmediate);
+      nowMs += 500;
+      if (nowMs === 15_500) hanging.reject(new AdminError('unavailable', 'broker 1 has not answered'));
+      return { errorCode: 0, responses: [] };
+    },
+    pause: () => new Promise(setImmediate),
+    [Symbol.dispose]() {},
+  };
+  const ranges = [0, 1].map((partition) => ({ topic: 't', partition, offset: 0, endOffset: Infinity }));
+  using reader = new RecordReader({ fork: () => fork } as unknown as ClusterClient, ranges, { patienceMs: 20_000 });
+  await rejects(Array.fromAsync(reader), /t-0 has no leader/);
+  ok(nowMs > 30_000 && nowMs < 32_000, `gave up after ${nowMs} ms`);
 });
 
 test('keeps the order of partitions across topics, so that each gets its turn', async () => {
