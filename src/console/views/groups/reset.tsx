@@ -116,7 +116,7 @@ export function ResetOffsets(given: { id?: string; topic?: string; partition?: n
 
 /** Reads `orders:0,2` as the command does. No topic has a colon in its name. */
 function splitTopic(text: string): { topic: string; attached?: string } {
-  const [, topic = text, attached] = /^(.+):(\d+(?: *, *\d+)*)$/.exec(text) ?? [];
+  const [, topic = text, attached] = /^(.+): *(\d+(?: *, *\d+)*)$/.exec(text) ?? [];
   return { topic, attached };
 }
 
