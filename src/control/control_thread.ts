@@ -69,7 +69,7 @@ export class ControlThread implements ChannelHandler {
   readonly #startAndStop: StartAndStop;
   /** Null before the listeners for controllers are open, and if this node does not join a quorum by itself. */
   #joining: VoterJoining | null = null;
-  /** Null unless this node waits for that check. It watches no broker meanwhile, because none can reach it. */
+  /** Set while a sole voter asks about a recovery. It watches no broker meanwhile, because none can reach it. */
   #missedRecovery: MissedRecovery | null = null;
 
   #phase: Phase = 'starting';

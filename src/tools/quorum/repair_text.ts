@@ -97,7 +97,7 @@ export function nextSteps(
   const votes = hasMembers
     ? 'Remove each lost node with millrace leave --node ID.'
     : 'Give other controllers their votes with millrace cluster voters add, unless they join by themselves.';
-  // A node without a vote may know no voters. A single one needs no other vote, so it leads if nobody answers it.
+  // A node without a vote may know no voters. The only voter needs no other vote, so it leads if nobody answers it.
   const { voterIds } = source.metadata;
   const mayLeadAlone = voterIds.length <= 1 && voterIds[0] !== own.nodeId;
   return [
