@@ -63,7 +63,7 @@ export function readTlsSettings(lookup: SslLookup, side: 'server' | 'client'): T
   const clientAuth = CLIENT_AUTH.find((one) => one === (text('ssl.client.auth')?.toLowerCase() ?? 'none'));
   if (clientAuth === undefined) return new TlsProblem('ssl.client.auth', `must be one of ${CLIENT_AUTH.join(', ')}`);
   // An empty value is a slip, such as an unset variable. It would hide the real store, and admit clients of every public authority.
-  const empty = ['ssl.truststore.location', 'ssl.truststore.certificates'].find((key) => lookup(key)?.trim() === '');
+  const empty = emptyTrustKey(lookup);
   if (side === 'server' && clientAuth !== 'none' && trust === null && empty !== undefined) {
     return new TlsProblem(empty, 'is empty; name a trust store, or remove the key');
   }
@@ -126,6 +126,11 @@ export function readListenerTls(
     const consequence = `${listener} accepts client certificates of every public authority; set ssl.truststore.location`;
     findings.warnings.push(`${nameSetting(settings.get('ssl.client.auth')!)} has no trust store, so ${consequence}`);
   }
+  const empty = tls.trust === null ? emptyTrustKey((key) => configs.get(key)) : undefined;
+  if (empty !== undefined) {
+    const consequence = `this node trusts every public authority if it connects to ${listener} of another node`;
+    findings.warnings.push(`${nameSetting(settings.get(empty)!)} is empty, so ${consequence}`);
+  }
   if (side === 'server' && protocol === 'SSL' && tls.principalRules.some(hasLostReference)) {
     const remark = `has a rule that gives different certificates the same user name on ${listener}; write $1 for its first group`;
     findings.warnings.push(`${nameSetting(settings.get('ssl.principal.mapping.rules')!)} ${remark}`);
@@ -165,6 +170,10 @@ function readTrust(text: Text): TrustSource | TlsProblem | null {
   if (pemCertificates === null || file instanceof TlsProblem) return file;
   if (file === null) return { pemCertificates };
   return new TlsProblem('ssl.truststore.location', 'must not be set together with ssl.truststore.certificates');
+}
+
+function emptyTrustKey(lookup: SslLookup): string | undefined {
+  return ['ssl.truststore.location', 'ssl.truststore.certificates'].find((key) => lookup(key)?.trim() === '');
 }
 
 function readStoreFile(text: Text, store: 'ssl.keystore' | 'ssl.truststore'): StoreFile | TlsProblem | null {

@@ -60,6 +60,12 @@ test('an empty trust store location is refused where it would admit the clients 
   assert.deepEqual(resolveFile(lines).errors, []);
 });
 
+test('an empty trust store location is warned of where the node connects to others', () => {
+  const { errors, warnings } = resolveFile(`${FILE}listener.name.a.ssl.truststore.location=\n`);
+  assert.deepEqual(errors, []);
+  assert.match(warnings.join(), /is empty, so this node trusts every public authority if it connects to A/);
+});
+
 test('an empty variable that hides the trusted certificates of the start file is refused too', () => {
   const lines = `${LISTENERS}ssl.keystore.location=/node.jks\nssl.truststore.certificates=pem\nssl.client.auth=required`;
   const environment = { KAFKA_SSL_TRUSTSTORE_CERTIFICATES: '' };
