@@ -109,7 +109,7 @@ export class ListOffsetsHandler implements ApiHandler {
     const row = this.#row;
     into.errorCode = rejectionOfLeader(host, slot, asked.currentLeaderEpoch, row, body.replicaId === COMPARING_TOOL);
     if (into.errorCode !== ErrorCode.NONE) return done();
-    const readBy = body.replicaId !== CONSUMER ? 'replica' : body.isolationLevel === 1 ? 'committed' : 'uncommitted';
+    const readBy = body.replicaId !== CONSUMER ? 'replica' : body.isolationLevel === 0 ? 'uncommitted' : 'committed';
     const committedEnd = readBy === 'committed' ? row.lastStableOffset : row.highWatermark;
     const end = readBy === 'replica' ? row.logEndOffset : committedEnd;
     // A new leader does not know yet which of its records are committed. So it cannot say where they end.

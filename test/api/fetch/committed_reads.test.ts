@@ -90,6 +90,12 @@ test('read_committed hears of all transactions that a later segment aborts, and 
   assert.deepEqual(summaryOf(small.ask(fetch, fetchFrom(6))), { offsets: [], stable: 6, aborted: [] });
 });
 
+test('an unknown isolation level shows no open transaction', () => {
+  const { small } = nodeWithTransactions();
+  assert.deepEqual(summaryOf(small.ask(fetch, { ...fetchFrom(6), isolationLevel: 2 })).offsets, []);
+  assert.equal(offsetAt(small, -1, 2), 6);
+});
+
 test('a session that has waited at the last stable offset gets the records behind it when it reads uncommitted', () => {
   const { small } = nodeWithTransactions();
   const { sessionId } = small.ask(fetch, { ...fetchFrom(6), sessionEpoch: 0 });
