@@ -1,5 +1,6 @@
 import { ZERO_UUID, type Uuid } from '../../base/uuid.ts';
 import type { NodeConfig } from '../../config/node_config.ts';
+import { lastInSync, safeReplicas } from '../../controller/election_candidates.ts';
 import { isKafka } from '../../controller/kafka_brokers.ts';
 import { formatDirectoryName } from '../../log/directory_name.ts';
 import {
@@ -8,6 +9,7 @@ import {
   isLost,
   LOST_DIRECTORY,
   LOST_UNDER_KAFKA,
+  mayDestroyRecords,
   MIGRATING_DIRECTORY,
   UNASSIGNED_DIRECTORY,
   type BrokerImage,
@@ -68,9 +70,9 @@ export class ReplicaDirectories {
   }
 
   /**
-   * Returns an error message if the log of a partition must be in a directory that is missing. Returns null if a
-   * directory has failed: partitions without a log are offline then, because it may contain them. Call this when the
-   * metadata is known and before this start registers the node.
+   * Returns an error message if the log of a partition must be in a directory that is missing, or if its empty
+   * replacement would overwrite the other replicas. Returns null if a directory has failed: partitions without a log are
+   * offline then, because it may contain them. Call this when the metadata is known and before this start registers the node.
    */
   findMissing(): string | null {
     const online = new Set(this.#directories.all.filter(({ failure }) => failure === null).map(({ id }) => id));
@@ -79,15 +81,34 @@ export class ReplicaDirectories {
     if (this.#withoutLog.size === 0 || this.#hasFailed) return null;
     const missing = new Set<Uuid>();
     const partitions: string[] = [];
+    const endangered: string[] = [];
     for (const topic of this.#image.topics()) {
       for (const [partition, slot] of topic.slots.entries()) {
         if (!this.#withoutLog.has(slot) || !this.#memory.columns.read(slot, this.#state)) continue;
+        const name = formatDirectoryName(topic.name, partition);
         const candidates = this.#missingFor(this.#state);
-        for (const id of candidates) missing.add(id);
-        if (candidates.length > 0) partitions.push(formatDirectoryName(topic.name, partition));
+        const unconfirmed = candidates.filter((id) => !this.#config.storage.lostDirectories.includes(id));
+        for (const id of unconfirmed) missing.add(id);
+        if (unconfirmed.length > 0) partitions.push(name);
+        if (candidates.length > 0 && this.#wouldLeadEmpty(this.#state)) endangered.push(name);
       }
     }
-    return missing.size === 0 ? null : this.#messageOf([...missing], partitions);
+    if (missing.size > 0) return this.#messageOf([...missing], partitions);
+    return endangered.length === 0 ? null : messageOfEmptyLeader(endangered);
+  }
+
+  /**
+   * Whether the controller would elect this node's new, empty log, although an unclean election could choose another replica now.
+   * Apache Kafka and older builds wait for the last leader, and do not ask what it still has.
+   */
+  #wouldLeadEmpty(state: PartitionValues): boolean {
+    const { nodeId } = this.#config;
+    return (
+      mayDestroyRecords(this.#activeController()) &&
+      lastInSync(state)[0] === nodeId &&
+      safeReplicas(state).every((id) => id === nodeId) &&
+      this.#othersOnline(state, state.replicas) > 0
+    );
   }
 
   /**
@@ -190,8 +211,12 @@ export class ReplicaDirectories {
   }
 
   /** Returns the number of other in-sync replicas that could be elected. */
-  #othersInSync({ isr, replicas, directories }: PartitionValues): number {
-    return isr.filter((id) => {
+  #othersInSync(state: PartitionValues): number {
+    return this.#othersOnline(state, state.isr);
+  }
+
+  #othersOnline({ replicas, directories }: PartitionValues, among: readonly number[]): number {
+    return among.filter((id) => {
       const broker = this.#image.cluster.brokers.get(id);
       const directory = directories[replicas.indexOf(id)] ?? UNASSIGNED_DIRECTORY;
       return id !== this.#config.nodeId && isActive(broker) && hasOnlineDirectory(broker!, directory);
@@ -216,13 +241,12 @@ export class ReplicaDirectories {
     return directories[replicas.indexOf(this.#config.nodeId)] ?? UNASSIGNED_DIRECTORY;
   }
 
-  /** Returns the missing directories that may contain a partition, except those that the administrator has given up. */
+  /** Returns the missing directories that may contain a partition. */
   #missingFor(state: PartitionValues): readonly Uuid[] {
     const recorded = this.#recordedFor(state);
     const isThere = this.#directories.all.some(({ id }) => id === recorded);
     const isKnown = isAssigned(recorded) && !isLost(recorded);
-    const candidates = !isKnown ? this.#gone : isThere ? [] : [recorded];
-    return candidates.filter((id) => !this.#config.storage.lostDirectories.includes(id));
+    return !isKnown ? this.#gone : isThere ? [] : [recorded];
   }
 
   #messageOf(ids: readonly Uuid[], partitions: readonly string[]): string {
@@ -263,6 +287,15 @@ export class ReplicaDirectories {
       `millrace.lost.directories=${missing.join(',')}: its partitions then start again without records.`
     );
   }
+}
+
+function messageOfEmptyLeader(partitions: readonly string[]): string {
+  return (
+    `This node was the last leader of ${shortened(partitions)}. The active controller is Apache Kafka or an older Millrace, so it ` +
+    `would elect the new, empty log, and the other replicas would lose their records. First upgrade all other nodes if they are ` +
+    `Millrace. With Kafka, start all other brokers, copy their directories of these partitions to a safe place, and run ` +
+    `"millrace cluster elect --unclean". Then repeat this start.`
+  );
 }
 
 function shortened(names: readonly string[]): string {

@@ -10,7 +10,7 @@ import { LOST_DIRECTORY, LOST_UNDER_KAFKA, UNASSIGNED_DIRECTORY } from '../../..
 import { IGNORED_CHANGES } from '../../../src/metadata/metadata_changes.ts';
 import type { MetadataImage } from '../../../src/metadata/metadata_image.ts';
 import { DiskError, type Disk } from '../../../src/port/disk.ts';
-import type { PartitionState } from '../../../src/shared-memory/partition_columns.ts';
+import type { PartitionState, PartitionValues } from '../../../src/shared-memory/partition_columns.ts';
 import { replicaState } from '../../../src/shared-memory/partition_table.ts';
 import type { ThreadMemory } from '../../../src/shared-memory/thread_memory.ts';
 import type { LogDirs } from '../../../src/log-dirs/log_dirs.ts';
@@ -164,6 +164,42 @@ test('the metadata has the directories of a new topic before the node starts aga
   unmount(machine);
   // Otherwise the removed partition could be in the missing directory too.
   assert.match(machine.start()!, /contains t-\d, t-\d\. Mount its disk/);
+});
+
+/** Returns why broker 2 must not start after the confirmed loss of its disk. It was the last leader, unless `change` says otherwise. */
+function refusalOfEmptyLog(
+  controllerIncarnation: string,
+  change: Partial<PartitionValues> = {},
+  isOtherAway = false,
+): string | null {
+  const [lostId, otherId] = [topicId(8), topicId(7)];
+  const lastLeader = { leader: -1, isr: [], eligibleLeaderReplicas: [2], lastKnownElr: [2] };
+  const state = { replicas: [1, 2], directories: [otherId, lostId], ...lastLeader, ...change };
+  const brokers = new Map([
+    [1, { isFenced: isOtherAway, logDirectories: [otherId] }],
+    [2, { isFenced: true, logDirectories: [lostId] }],
+  ]);
+  return new ReplicaDirectories(
+    { nodeId: 2, storage: { lostDirectories: [lostId] } } as unknown as NodeConfig,
+    { cluster: { brokers }, topics: () => [{ name: 't', slots: [0] }] } as unknown as MetadataImage,
+    { columns: { read: (_slot: number, into: object) => Object.assign(into, state) } } as unknown as ThreadMemory,
+    { all: [{ id: topicId(9), failure: null }] } as unknown as LogDirs,
+    new Set([0]),
+    SETTINGS,
+    () => ({ incarnationId: controllerIncarnation, features: [] }),
+  ).findMissing();
+}
+
+test('a replaced last leader does not start while the controller would prefer its empty log to a living replica', () => {
+  const [older, current] = ['dAelGtOjRhKLeF5-HhuOTA', 'dAelGtOjhhKLeF5-HhuOTA'];
+  assert.match(refusalOfEmptyLog(older)!, /^This node was the last leader of t-0\. .* cluster elect --unclean/);
+  assert.notEqual(refusalOfEmptyLog(older, { isr: [2], eligibleLeaderReplicas: [], lastKnownElr: [] }), null);
+  assert.equal(refusalOfEmptyLog(current), null);
+  assert.equal(refusalOfEmptyLog(older, { leader: 1, isr: [1], eligibleLeaderReplicas: [] }), null);
+  // The controller waits for the eligible replica, and an unclean election would pass it over.
+  assert.equal(refusalOfEmptyLog(older, { replicas: [1, 2, 3], eligibleLeaderReplicas: [2, 3] }), null);
+  // If both disks were lost, each broker would wait for the other for ever.
+  assert.equal(refusalOfEmptyLog(older, {}, true), null);
 });
 
 test('a node that uses the node.id of another one is told so, and not to give up the data of that node', () => {
