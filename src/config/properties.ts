@@ -64,8 +64,25 @@ export function readProperties(text: string, path: string): PropertiesFile | Bro
 /** The package throws if `\u` is not followed by four hexadecimal digits. Returns its message then. */
 function parse(text: string): Properties | string {
   try {
-    return new Properties(text);
+    return new Properties(withoutLoneBackslashes(text));
   } catch (error) {
     return error instanceof Error ? error.message : 'it cannot be parsed';
   }
+}
+
+/**
+ * Removes each backslash that is alone in its line and continues no value. Java skips such a line. The package would take a
+ * comment behind it for a key, and a backslash at the end of that comment would then swallow the next config.
+ */
+function withoutLoneBackslashes(text: string): string {
+  let isContinued = false;
+  return text.replace(/([^\r\n]*)(\r\n?|\n|$)/g, (whole, line: string, end: string) => {
+    if (!isContinued && /^[ \t\f]*[#!]/.test(line)) return whole;
+    // The space keeps a CR before the line and an LF behind it two line breaks.
+    if (!isContinued && /^[ \t\f]*\\$/.test(line)) return ` ${end}`;
+    let backslashes = 0;
+    while (line.at(-1 - backslashes) === '\\') backslashes++;
+    isContinued = backslashes % 2 === 1;
+    return whole;
+  });
 }
