@@ -79,6 +79,7 @@ export class ReplicaDirectories {
     const registered = this.#image.cluster.brokers.get(this.#config.nodeId)?.logDirectories ?? [];
     this.#gone = registered.filter((id) => !online.has(id));
     if (this.#withoutLog.size === 0 || this.#hasFailed) return null;
+    const { lostDirectories } = this.#config.storage;
     const missing = new Set<Uuid>();
     const partitions: string[] = [];
     const endangered: string[] = [];
@@ -86,11 +87,10 @@ export class ReplicaDirectories {
       for (const [partition, slot] of topic.slots.entries()) {
         if (!this.#withoutLog.has(slot) || !this.#memory.columns.read(slot, this.#state)) continue;
         const name = formatDirectoryName(topic.name, partition);
-        const candidates = this.#missingFor(this.#state);
-        const unconfirmed = candidates.filter((id) => !this.#config.storage.lostDirectories.includes(id));
+        const unconfirmed = this.#missingFor(this.#state).filter((id) => !lostDirectories.includes(id));
         for (const id of unconfirmed) missing.add(id);
         if (unconfirmed.length > 0) partitions.push(name);
-        if (candidates.length > 0 && this.#wouldLeadEmpty(this.#state)) endangered.push(name);
+        if (this.#wouldLeadEmpty(this.#state)) endangered.push(name);
       }
     }
     if (missing.size > 0) return this.#messageOf([...missing], partitions);
@@ -99,14 +99,15 @@ export class ReplicaDirectories {
 
   /**
    * Whether the controller would elect this node's new, empty log, although an unclean election could choose another replica now.
-   * Apache Kafka and older builds wait for the last leader, and do not ask what it still has.
+   * Apache Kafka and older builds wait for the last leader, and do not ask what it still has. An eligible replica that is away
+   * is no protection, because it stops being eligible if it returns from a crash.
    */
   #wouldLeadEmpty(state: PartitionValues): boolean {
-    const { nodeId } = this.#config;
     return (
       mayDestroyRecords(this.#activeController()) &&
-      lastInSync(state)[0] === nodeId &&
-      safeReplicas(state).every((id) => id === nodeId) &&
+      !this.#isActiveController &&
+      lastInSync(state)[0] === this.#config.nodeId &&
+      this.#othersOnline(state, safeReplicas(state)) === 0 &&
       this.#othersOnline(state, state.replicas) > 0
     );
   }
@@ -202,6 +203,12 @@ export class ReplicaDirectories {
     return controller !== undefined && isKafka(controller);
   }
 
+  /** Whether this process is the active controller. During its start, the registration is still that of the former process. */
+  get #isActiveController(): boolean {
+    const controller = this.#activeController();
+    return controller !== undefined && controller === this.#image.cluster.controllers.get(this.#config.nodeId);
+  }
+
   /**
    * Whether this node leads or could be elected, and the partition has other replicas. Even if none of them is in sync,
    * an unclean election can choose one, but only after this node has given up the partition.
@@ -274,14 +281,14 @@ export class ReplicaDirectories {
   /**
    * The message for a process that has none of the registered directories: its disks are not mounted, or it has the
    * node.id of another node. To give up the directories would then be wrong, so that advice is left out while the broker counts
-   * as alive.
+   * as alive. An only controller gets it at once, because nobody else could fence its former process.
    */
   #messageOfConflict({ id, endpoints, isFenced }: BrokerImage, missing: readonly Uuid[]): string {
     const address = endpoints.map(({ host, port }) => `${host}:${port}`).join(', ');
     const conflict =
       `node.id=${id} belongs to the broker at ${address}, which has other log directories than this process. If this ` +
       `is that broker, mount its disks or correct log.dirs. Otherwise set node.id to a number that no other node has.`;
-    if (!isFenced) return conflict;
+    if (!isFenced && !this.#isActiveController) return conflict;
     return (
       `${conflict} If this is the same broker, and all its disks are lost for good, set ` +
       `millrace.lost.directories=${missing.join(',')}: its partitions then start again without records.`
@@ -293,8 +300,9 @@ function messageOfEmptyLeader(partitions: readonly string[]): string {
   return (
     `This node was the last leader of ${shortened(partitions)}. The active controller is Apache Kafka or an older Millrace, so it ` +
     `would elect the new, empty log, and the other replicas would lose their records. First upgrade all other nodes if they are ` +
-    `Millrace. With Kafka, start all other brokers, copy their directories of these partitions to a safe place, and run ` +
-    `"millrace cluster elect --unclean". Then repeat this start.`
+    `Millrace. With Kafka, start all other brokers. If partitions still have no leader, copy their directories to a safe place. ` +
+    `An unclean election takes the first living replica, so stop the brokers that were out of sync if the quorum can spare them, ` +
+    `and run "millrace cluster elect --unclean". Then repeat this start.`
   );
 }
 

@@ -170,23 +170,24 @@ test('the metadata has the directories of a new topic before the node starts aga
 function refusalOfEmptyLog(
   controllerIncarnation: string,
   change: Partial<PartitionValues> = {},
-  isOtherAway = false,
+  { isOtherAway = false, controllerId = 1, isConfirmed = true } = {},
 ): string | null {
   const [lostId, otherId] = [topicId(8), topicId(7)];
   const lastLeader = { leader: -1, isr: [], eligibleLeaderReplicas: [2], lastKnownElr: [2] };
   const state = { replicas: [1, 2], directories: [otherId, lostId], ...lastLeader, ...change };
   const brokers = new Map([
     [1, { isFenced: isOtherAway, logDirectories: [otherId] }],
-    [2, { isFenced: true, logDirectories: [lostId] }],
+    [2, { id: 2, endpoints: [], isFenced: controllerId !== 2, logDirectories: [lostId] }],
   ]);
+  const controllers = new Map([[controllerId, { incarnationId: controllerIncarnation, features: [] }]]);
   return new ReplicaDirectories(
-    { nodeId: 2, storage: { lostDirectories: [lostId] } } as unknown as NodeConfig,
-    { cluster: { brokers }, topics: () => [{ name: 't', slots: [0] }] } as unknown as MetadataImage,
+    { nodeId: 2, storage: { lostDirectories: isConfirmed ? [lostId] : [] } } as unknown as NodeConfig,
+    { cluster: { brokers, controllers }, topics: () => [{ name: 't', slots: [0] }] } as unknown as MetadataImage,
     { columns: { read: (_slot: number, into: object) => Object.assign(into, state) } } as unknown as ThreadMemory,
     { all: [{ id: topicId(9), failure: null }] } as unknown as LogDirs,
     new Set([0]),
     SETTINGS,
-    () => ({ incarnationId: controllerIncarnation, features: [] }),
+    () => controllers.get(controllerId),
   ).findMissing();
 }
 
@@ -196,10 +197,19 @@ test('a replaced last leader does not start while the controller would prefer it
   assert.notEqual(refusalOfEmptyLog(older, { isr: [2], eligibleLeaderReplicas: [], lastKnownElr: [] }), null);
   assert.equal(refusalOfEmptyLog(current), null);
   assert.equal(refusalOfEmptyLog(older, { leader: 1, isr: [1], eligibleLeaderReplicas: [] }), null);
-  // The controller waits for the eligible replica, and an unclean election would pass it over.
-  assert.equal(refusalOfEmptyLog(older, { replicas: [1, 2, 3], eligibleLeaderReplicas: [2, 3] }), null);
+  assert.equal(refusalOfEmptyLog(older, { leader: 2, isr: [2, 1], eligibleLeaderReplicas: [] }), null);
+  // Broker 3 stops being eligible if it returns from a crash.
+  assert.notEqual(refusalOfEmptyLog(older, { replicas: [1, 2, 3], eligibleLeaderReplicas: [2, 3] }), null);
+  // The new disk has the id of the lost one, as after a format with the same `--initial-controllers`.
+  assert.notEqual(refusalOfEmptyLog(older, { directories: [topicId(7), topicId(9)] }), null);
   // If both disks were lost, each broker would wait for the other for ever.
-  assert.equal(refusalOfEmptyLog(older, {}, true), null);
+  assert.equal(refusalOfEmptyLog(older, {}, { isOtherAway: true }), null);
+});
+
+test('an only controller that has lost its partitions does not wait for its own upgrade, or to be fenced', () => {
+  const older = 'dAelGtOjRhKLeF5-HhuOTA';
+  assert.match(refusalOfEmptyLog(older, {}, { controllerId: 2, isConfirmed: false })!, /millrace\.lost\.directories=/);
+  assert.equal(refusalOfEmptyLog(older, {}, { controllerId: 2 }), null);
 });
 
 test('a node that uses the node.id of another one is told so, and not to give up the data of that node', () => {
