@@ -136,7 +136,7 @@ function withUnknownLogs(
     return { leader, time: 'after-return' };
   }
   if (unknown === last || replicas.every(({ log }) => log !== 'absent')) return { leader, time: 'now' };
-  const hasWitness = unknown.wasInSync || inSync.some((log) => typeof log !== 'string' && !log.isReplaced);
+  const hasWitness = unknown.wasInSync || inSync.some(hasOwnRecords);
   return { leader, time: hasWitness ? 'after-wait' : 'after-return' };
 }
 

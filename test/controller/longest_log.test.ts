@@ -34,3 +34,17 @@ test('the order of the replicas does not decide between logs of different length
   );
   fc.assert(property, { numRuns: 1000 });
 });
+
+test('I1: an empty log does not end the wait for an absent replica in favor of a broker that cannot describe its log', () => {
+  const state = Object.assign(new PartitionState(), { replicas: [1, 2, 3], lastKnownElr: [1, 2] });
+  const empty = {
+    lastEpoch: -1,
+    lastEpochStartOffset: 0,
+    earlierEpochs: [],
+    endOffset: 0,
+    highWatermark: 0,
+    isReplaced: false,
+  };
+  equal(chooseLeader(state, [empty, 'absent', 'unknown'], false).time, 'after-return');
+  equal(chooseLeader(state, [{ ...empty, lastEpoch: 0, endOffset: 5 }, 'absent', 'unknown'], false).time, 'after-wait');
+});
