@@ -21,7 +21,7 @@ import { MECHANISM_CLASSES } from './sasl_classes.ts';
 import { KNOWN_MECHANISMS } from './sasl_config.ts';
 import { substituteSecrets, type SecretProvider, type SecretSource } from './secrets.ts';
 import { readSecretProviders } from './secret_providers.ts';
-import { addSecureConfigs } from './secure_option.ts';
+import { addSecureConfigs, lacksSeedsForSecure } from './secure_option.ts';
 import { reportQuotedClusterId, reportSlips, warnOfLostEscape } from './slips.ts';
 import { checkStrimziVariables } from './strimzi_oauth.ts';
 import { InvalidValue, parseConfigValue, quoted } from './value.ts';
@@ -113,7 +113,8 @@ export function resolveConfig(sources: ConfigSources): ResolvedConfig {
   const isInImage = imageRootOf(sources.environment) !== null;
   const filePath = sources.file?.path ?? null;
   const start = { newClusterId, isInImage, hasStartFile: lines.length > 0, filePath, commandArguments, jaasFile };
-  const node = buildNodeConfig(values, sources.machine, start, findings);
+  // Without the configs of `millrace.secure`, these checks would ask for key stores and logins that the option forbids.
+  const node = lacksSeedsForSecure(written) ? null : buildNodeConfig(values, sources.machine, start, findings);
   if (node !== null) checkLockOut(values, node, findings);
   if (node !== null) checkStrimziVariables(sources.environment, node, findings);
   const refused = node === null ? [] : checkJavaOptionFiles(sources.environment, node, findings);

@@ -17,6 +17,11 @@ export function secureEntry(merged: ReadonlyMap<string, ConfigEntry>): ConfigEnt
   return entry?.text.trim().toLowerCase() === 'true' ? entry : null;
 }
 
+/** Whether the option is on without the seeds that it needs. It then adds none of its configs. */
+export function lacksSeedsForSecure(merged: ReadonlyMap<string, ConfigEntry>): boolean {
+  return secureEntry(merged) !== null && !merged.has('millrace.seeds');
+}
+
 /** Adds the configs for which `millrace.secure` stands. `merged` has its default listeners already. */
 export function addSecureConfigs(
   merged: Map<string, ConfigEntry>,
@@ -26,7 +31,7 @@ export function addSecureConfigs(
   const secure = secureEntry(merged);
   if (secure === null) return;
   const option = `millrace.secure (${secure.origin.place})`;
-  if (!merged.has('millrace.seeds')) {
+  if (lacksSeedsForSecure(merged)) {
     findings.errors.push(`${option} needs millrace.seeds; for a single node, name its own address, such as HOST:9093`);
     return;
   }

@@ -56,6 +56,14 @@ test('a config that would weaken the option stops the start', () => {
   deepEqual(resolveNode(`${SECURE}ssl.enabled.protocols=TLSv1.3`).listeners[0]!.tls!.protocols, ['TLSv1.3']);
 });
 
+test('the option without seeds causes no advice to secure the listeners by hand', () => {
+  for (const listeners of ['SASL_SSL://:1', 'CLIENT://:1,CONTROLLER://:2']) {
+    const { errors, warnings } = resolveFile(`millrace.secure=true\nsuper.users=User:eve\nlisteners=${listeners}`);
+    deepEqual([errors.length, warnings], [1, []]);
+    match(errors[0]!, /needs millrace.seeds/);
+  }
+});
+
 test('an administrator cannot become a node by changing a trust store at run time', () => {
   const change = new Map([['listener.name.sasl_ssl.ssl.truststore.location', './data/other.pem']]);
   match(withDynamicTls(resolveNode(SECURE).listeners[0]!.tls!, change) as string, /millrace.secure decides/);
