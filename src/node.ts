@@ -54,6 +54,8 @@ export interface RunningNode {
 export interface NodeOptions {
   /** Whether a node with seeds forms a new cluster at once. */
   readonly isForced?: boolean;
+  /** Whether a program starts the node, so that advice cannot name the option `--port`. */
+  readonly isEmbedded?: boolean;
   /** Receives the log lines of the shards and of the HTTP thread. Without it, each of them writes to standard error. */
   readonly writeForShards?: ((line: string) => void) | null;
 }
@@ -67,7 +69,7 @@ export async function startNode(
   config: NodeConfig,
   log: Log,
   events: ControlEvents,
-  { isForced = false, writeForShards: write = null }: NodeOptions = {},
+  { writeForShards: write = null, ...options }: NodeOptions = {},
 ): Promise<RunningNode | string> {
   const arenas = new ArenaMemory(config.shards, geometryOf(config).arenaBytes);
   const { memory } = arenas;
@@ -87,7 +89,7 @@ export async function startNode(
     mailboxOf: http === null ? undefined : (thread) => http.endOf(thread),
   });
   threads.prepare(config.shards);
-  const started = await startControl(config, log, events, { threads, http, arenas, fastPaths }, isForced);
+  const started = await startControl(config, log, events, { threads, http, arenas, fastPaths }, options);
   if (typeof started === 'string') {
     endProofs(fastPaths);
     threads.abandonPrepared();
@@ -109,7 +111,7 @@ async function startControl(
   log: Log,
   given: ControlEvents,
   { threads, http, arenas, fastPaths }: Prepared,
-  isForced: boolean,
+  { isForced = false, isEmbedded = false }: NodeOptions,
 ): Promise<RunningNode | string> {
   const config = await withAddresses(written);
   const oauth = createOAuth();
@@ -132,7 +134,7 @@ async function startControl(
     threads.exit();
   };
   const mountProblem = lateMountCheck(disk, config);
-  const refusal = (await takenPort(config)) ?? (await http?.probe()) ?? formerStartProblem(disk, config);
+  const refusal = (await takenPort(config, isEmbedded)) ?? (await http?.probe()) ?? formerStartProblem(disk, config);
   if (refusal !== null) {
     release();
     return refusal;
@@ -244,9 +246,9 @@ async function withAddresses(config: NodeConfig): Promise<NodeConfig> {
  * Returns an error message if a port is in use, or null. The shards cannot find this out themselves, because they
  * listen with SO_REUSEPORT, which allows several sockets on one port.
  */
-async function takenPort(config: NodeConfig): Promise<string | null> {
+async function takenPort(config: NodeConfig, isEmbedded: boolean): Promise<string | null> {
   for (const { host, port } of config.listeners) {
-    const taken = port === 0 ? null : await probePort(host, port);
+    const taken = port === 0 ? null : await probePort(host, port, isEmbedded ? 'local' : 'kafka');
     if (taken !== null) return taken.message;
   }
   return null;

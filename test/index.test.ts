@@ -83,6 +83,11 @@ test('a start that fails names the wrong config and leaves no directory behind',
   }
 });
 
+test('the advice for a taken port names no option of the command line', async () => {
+  await using broker = await startBroker();
+  await assert.rejects(startBroker({ port: broker.port }), /choose another port\. Port 0 selects a free one\.$/);
+});
+
 test('misspelled configs and options are reported', async () => {
   const lines: string[] = [];
   const log = (line: string): void => void lines.push(line);

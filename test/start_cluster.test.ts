@@ -148,7 +148,7 @@ test('a start that fails says what to correct, and leaves nothing behind', limit
     await rejects(startCluster({ config: { 'node.id': 7 } }), /node\.id \(startCluster\) cannot be set/);
     await using cluster = await startCluster({ nodes: 1 });
     const used = cluster.nodes[0]!.port;
-    await rejects(startCluster({ nodes: 1, port: used }), /Cannot listen on .*another process uses this port/);
+    await rejects(startCluster({ nodes: 1, port: used }), /Cannot listen on .*another process uses this port.*Port 0/);
     await cluster.stop();
     deepEqual(
       (await readdir(directory)).filter((name) => name.startsWith('millrace')),

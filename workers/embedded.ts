@@ -33,5 +33,5 @@ const events: ControlEvents = {
   },
 };
 const { config, hasLog } = workerData as EmbeddedBoot;
-const started = await startNode(config, log, events, { writeForShards: hasLog ? write : null });
+const started = await startNode(config, log, events, { isEmbedded: true, writeForShards: hasLog ? write : null });
 const node = typeof started === 'string' ? fail(started) : started;

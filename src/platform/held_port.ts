@@ -24,7 +24,7 @@ export interface HeldPort {
  * is called, and for a short moment after that another program could take it.
  */
 export async function holdPort(host: string, port: number): Promise<HeldPort | string> {
-  const taken = await probePort(host, port);
+  const taken = await probePort(host, port, 'local');
   if (taken !== null) return taken.message;
   const bound = process.platform === 'linux' ? bindAtOnce(host, port, true) : null;
   if (isError(bound)) return bound.message;

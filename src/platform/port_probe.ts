@@ -13,8 +13,8 @@ export interface PortTaken {
   readonly message: string;
 }
 
-/** Decides which config the message names. */
-type PortUse = 'kafka' | 'http';
+/** Decides what the message advises. `local` is for nodes that a program or `millrace dev` starts, which can take any port. */
+type PortUse = 'kafka' | 'local' | 'http';
 
 /**
  * Checks whether the node can listen on an address. Returns null if it can. Port 0 is always free.
@@ -49,9 +49,11 @@ function describe(host: string, port: number, code: string, message: string, use
   const address = `${host.includes(':') ? `[${host}]` : host === '' ? '*' : host}:${port}`;
   const [reason, remedy] = PROBLEMS[code] ?? [message, null];
   if (use === 'http') return `Cannot serve HTTP on ${address}: ${reason}. ${HTTP_REMEDY}`;
-  return `Cannot listen on ${address}: ${reason}.${remedy === null ? '' : ` ${remedy}`}`;
+  const advice = use === 'local' && code === 'EADDRINUSE' ? LOCAL_REMEDY : remedy;
+  return `Cannot listen on ${address}: ${reason}.${advice === null ? '' : ` ${advice}`}`;
 }
 
+const LOCAL_REMEDY = 'Stop that process, or choose another port. Port 0 selects a free one.';
 const HTTP_REMEDY = 'Set millrace.http.listener to another address, or leave it empty for none.';
 
 /** The remedies are for the listeners of Kafka's protocol. */
