@@ -30,12 +30,14 @@ interface HangingSearch {
   readonly among?: readonly string[] | undefined;
   /** Leaves out the producers that have written since. */
   readonly olderThanMs?: number | undefined;
+  /** Without `topic`: hears of each topic that the user may not read, at least once. Such a topic then does not fail the search. */
+  readonly onUnreadable?: (topic: string) => void;
 }
 
 /** Finds transactions that are open in a partition, but unknown to the coordinators (KIP-664). */
 export async function findHanging(
   cluster: ClusterClient,
-  { topic, partitions, among, olderThanMs = 0 }: HangingSearch,
+  { topic, partitions, among, olderThanMs = 0, onUnreadable }: HangingSearch,
 ): Promise<Page<HangingTransaction>> {
   const search = async (): ReturnType<typeof openIn> => {
     const searched =
@@ -46,6 +48,7 @@ export async function findHanging(
     return openIn(
       cluster,
       searched.filter((one) => one.topic !== TRANSACTION_LOG),
+      topic === undefined ? onUnreadable : undefined,
     );
   };
   const { open, missing } = await settled(cluster, search, ({ isEarly }) => isEarly);
@@ -116,6 +119,7 @@ export async function abortHanging(cluster: ClusterClient, start: TransactionSta
 async function openIn(
   cluster: ClusterClient,
   partitions: readonly PartitionState[],
+  onUnreadable?: HangingSearch['onUnreadable'],
 ): Promise<{ open: HangingTransaction[]; missing: MissingNode[]; isEarly: boolean }> {
   const led = Map.groupBy(partitions, ({ leader }) => leader);
   const open: HangingTransaction[] = [];
@@ -132,6 +136,10 @@ async function openIn(
         for (const { name: topic, partitions: answers } of response.topics) {
           // A topic may have been deleted meanwhile.
           for (const answer of answers.filter(({ errorCode }) => errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)) {
+            if (onUnreadable !== undefined && answer.errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) {
+              onUnreadable(topic);
+              continue;
+            }
             isEarly ||= answer.errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER;
             const place = { topic, partition: answer.partitionIndex, leader };
             for (const producer of accepted(answer, partitionName(place), 'Read').activeProducers) {

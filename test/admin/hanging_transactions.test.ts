@@ -168,6 +168,30 @@ test("the search needs no right to read the coordinators' log", async () => {
   deepEqual(await findHanging(cluster, { among: [name] }), { items: [], total: 0, missing: [] });
 });
 
+test('a search can go on after a topic that the user may not read, unless it is for that topic', async () => {
+  const denied = { name: 'u', partitions: [{ partitionIndex: 0, errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED }] };
+  const withDenial = (): ClusterClient => {
+    const cluster = clusterOf(1, [5, 5], ErrorCode.TRANSACTIONAL_ID_NOT_FOUND);
+    const ask = cluster.ask.bind(cluster) as (...all: unknown[]) => Promise<{ topics: object[] }>;
+    let isFirst = true;
+    return Object.assign(cluster, {
+      async ask(nodeId: number, api: { request: Message }, request: object) {
+        const response = await ask(nodeId, api, request);
+        if (api.request.name !== 'DescribeProducersRequest' || !isFirst) return response;
+        isFirst = false;
+        return { topics: [denied, ...response.topics] };
+      },
+    });
+  };
+  const unreadable: string[] = [];
+  const onUnreadable = (topic: string): void => void unreadable.push(topic);
+  const { items } = await findHanging(withDenial(), { among: ['t'], onUnreadable });
+  deepEqual([items.map(({ topic }) => topic), unreadable], [['t'], ['u']]);
+  for (const search of [{ among: ['t'] }, { topic: 't', onUnreadable }]) {
+    await rejects(findHanging(withDenial(), search), /u-0: This needs the permission Read/);
+  }
+});
+
 test('a transaction hangs if its coordinator is in another one of the same producer', async () => {
   for (const [transactionState, producerEpoch, hanging] of [
     ['Ongoing', 2, 1],

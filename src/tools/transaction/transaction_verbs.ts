@@ -3,7 +3,7 @@ import { AdminError, beforeChange } from '../../admin/admin_error.ts';
 import { abortHanging, findHanging, hangingAt } from '../../admin/hanging_transactions.ts';
 import type { HangingTransaction, Transaction, TransactionStart } from '../../admin/shapes/transactions.ts';
 import { abortTransaction, describeTransaction, listTransactions, openTransaction } from '../../admin/transactions.ts';
-import { durationText } from '../../base/figures.ts';
+import { countText, durationText } from '../../base/figures.ts';
 import { visibleText } from '../../base/visible_text.ts';
 import { duration, numberList, single, wholeNumber } from '../common/argument_parsers.ts';
 import { addClientOptions, type ParsedClientOptions } from '../common/client_arguments.ts';
@@ -51,12 +51,22 @@ export function addFindHanging(noun: Command, context: CommandContext): void {
         if (partitions !== undefined && topic === undefined) {
           throw new AdminError('invalid', '--partition needs --topic');
         }
-        const facts = await findHanging(cluster, { topic, partitions, olderThanMs });
+        const unreadable = new Set<string>();
+        const onUnreadable = (name: string): void => void unreadable.add(name);
+        const found = await findHanging(cluster, { topic, partitions, olderThanMs, onUnreadable });
+        const facts = { ...found, unreadableTopics: [...unreadable].sort() };
+        const warnings = [...partial(facts.missing).warnings, ...unreadableWarnings(facts.unreadableTopics)];
         const scope = topic === undefined ? ' in the topics that you may describe' : '';
-        const none = facts.missing.length === 0 ? `Found no hanging transaction${scope}.` : '';
+        const none = warnings.length === 0 ? `Found no hanging transaction${scope}.` : '';
         const text = listing(facts.items, HANGING_COLUMNS, none);
         const note = `${CAUTION}To end one: millrace transaction abort --topic TOPIC --partition NUMBER --start-offset OFFSET\n`;
-        return { text, facts, ...partial(facts.missing), ...(facts.total > 0 && { note, exitCode: 1 }) };
+        return {
+          text,
+          facts,
+          warnings,
+          exitCode: facts.total + warnings.length > 0 ? 1 : 0,
+          ...(facts.total > 0 && { note }),
+        };
       }),
   );
 }
@@ -103,6 +113,12 @@ export function addAbort(noun: Command, context: CommandContext): void {
         };
       }),
   );
+}
+
+function unreadableWarnings(topics: readonly string[]): string[] {
+  if (topics.length === 0) return [];
+  const names = topics.slice(0, 10).join(', ') + (topics.length > 10 ? ', …' : '');
+  return [`the search needs the permission Read, and has left out ${countText(topics.length, 'topic')}: ${names}`];
 }
 
 function transactionText(transaction: Transaction): string {
