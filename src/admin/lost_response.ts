@@ -1,4 +1,4 @@
-import type { PeerFailure } from '../client/peer_request.ts';
+import { wasClosed, type PeerFailure } from '../client/peer_request.ts';
 import { ApiKey } from '../protocol/api_keys.ts';
 import { AdminError } from './admin_error.ts';
 
@@ -6,9 +6,9 @@ import { AdminError } from './admin_error.ts';
  * Returns what to add to the reason why a request has got no response. While there is no active controller, a sound broker
  * holds the requests for it, and passes them on even after their client has given up.
  */
-export function lostResponseAdvice(apiKey: ApiKey, { cause, why }: PeerFailure, isDryRun = false): string {
-  const isClosed = cause === 'closed' || why === 'ECONNRESET' || why === 'EPIPE';
-  if (cause !== 'silence' && !isClosed && cause !== 'no-memory') return '';
+export function lostResponseAdvice(apiKey: ApiKey, failure: PeerFailure, isDryRun = false): string {
+  const { cause } = failure;
+  if (cause !== 'silence' && !wasClosed(failure) && cause !== 'no-memory') return '';
   const isChange = CHANGES_BY_CONTROLLER.has(apiKey);
   const mayLackController = cause === 'silence' && (isChange || QUESTIONS_TO_CONTROLLER.has(apiKey));
   const reason = mayLackController ? ', perhaps because the cluster has no active controller' : '';

@@ -72,6 +72,11 @@ export interface PeerFailure {
   readonly servesOtherVersions?: true;
 }
 
+/** Whether the other node has ended the connection, in order or by a reset. */
+export function wasClosed({ cause, why }: PeerFailure): boolean {
+  return cause === 'closed' || why === 'ECONNRESET' || why === 'EPIPE';
+}
+
 /** Whether the node was reached, but TLS or the login has failed. */
 export function isUnsecured({ cause, closedAfterHandshake }: PeerFailure): boolean {
   return cause === 'unsecured' || cause === 'tls-alert' || closedAfterHandshake === true;

@@ -1,5 +1,5 @@
 import { AdminError, orFailure, UnansweredError, type Rejectable } from '../../admin/admin_error.ts';
-import { isOfSecurity, type Endpoint, type PeerFailure } from '../../client/peer_request.ts';
+import { isOfSecurity, wasClosed, type Endpoint, type PeerFailure } from '../../client/peer_request.ts';
 import { messageOf } from '../../platform/thrown_values.ts';
 import type { Clock, Timer } from '../../port/clock.ts';
 import type { Log } from '../../port/log.ts';
@@ -153,7 +153,7 @@ export class Isolation {
     const failure = reply instanceof UnansweredError ? reply.outcome : null;
     // A proxy for a dead broker closes connections too. Without logins, that doubt is not worth losing the console in an outage.
     const isGuarded = http.isSecured || links.toBrokers.tls !== null;
-    const isTurnedAway = failure !== null && (isOfSecurity(failure) || (wasClosed(failure) && isGuarded));
+    const isTurnedAway = failure !== null && (isOfSecurity(failure) || (hasHungUp(failure) && isGuarded));
     const isRefused = isTurnedAway || reply.errorCode === ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
     // A controller without settings for brokers may always be refused, and would hide its events in each outage.
     return isRefused && !links.lendsToBrokers
@@ -180,8 +180,7 @@ class Stopwatch {
 }
 
 /** Whether the other side has ended a connection that it had accepted. A quick reset looks like a failure to connect. */
-const wasClosed = ({ cause, why, closedAfterAccept }: PeerFailure): boolean =>
-  closedAfterAccept === true || cause === 'closed' || why === 'ECONNRESET' || why === 'EPIPE';
+const hasHungUp = (failure: PeerFailure): boolean => failure.closedAfterAccept === true || wasClosed(failure);
 
 const cannotCheck = (why: string): string =>
   `${CUT_OFF}, and cannot check its metadata, because ${why}; use another node`;

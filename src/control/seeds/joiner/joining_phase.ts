@@ -11,7 +11,7 @@ import {
   type JoinerEffect,
   type JoinerEvent,
 } from '../../../seeds/joiner/joiner_steps.ts';
-import type { PeerApi, PeerFailure } from '../../../client/peer_request.ts';
+import { wasClosed, type PeerApi, type PeerFailure } from '../../../client/peer_request.ts';
 import { joiningClient } from '../../../client/node_clients.ts';
 import type { Peers } from '../../../client/peers.ts';
 import type { Timer } from '../../../port/clock.ts';
@@ -224,9 +224,10 @@ export function listenerForNodes({ listeners, interBrokerListener, joining }: No
   return ofControllers.find(isPlainSeed) ?? first;
 }
 
-function reasonOf({ failure, why, cause, awaitedCredentials }: PeerFailure, hasTls: boolean): string {
+function reasonOf(peerFailure: PeerFailure, hasTls: boolean): string {
+  const { failure, why, cause, awaitedCredentials } = peerFailure;
   if (cause === 'unsecured' || cause === 'tls-alert' || awaitedCredentials) return UNSECURED + why;
-  const isClosed = cause === 'closed' || why === 'ECONNRESET' || why === 'EPIPE';
+  const isClosed = wasClosed(peerFailure);
   // With TLS 1.3, a client has finished its handshake before the server judges its certificate. It sees only the close.
   if (hasTls && isClosed) {
     return `${UNSECURED}${why}; if it refuses the certificate of this node, its log says why`;
