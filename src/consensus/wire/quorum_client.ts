@@ -1,4 +1,4 @@
-import { isOfSecurity, type PeerFailure } from '../../client/peer_request.ts';
+import { isOfSecurity, wasClosed, type PeerFailure } from '../../client/peer_request.ts';
 import type { Peers } from '../../client/peers.ts';
 import { ErrorCode, errorName } from '../../protocol/errors.ts';
 import type { QuorumRequest, QuorumResponse } from '../messages.ts';
@@ -13,15 +13,20 @@ export type QuorumOutcome =
       /** The address of the leader that the response names. Null if the response does not contain it. */
       readonly leader: NodeAddress | null;
     }
-  | {
-      readonly response: null;
-      readonly isUnreachable: boolean;
-      readonly why: string;
-      /** True if the node may have refused the certificate of this one. It then counts as unreachable too. */
-      readonly closedAfterHandshake?: true;
-      /** True if the node does not serve the request. */
-      readonly isUnsupported?: true;
-    };
+  | QuorumFailure;
+
+/** Why a request has no response that `Consensus` can use. */
+export interface QuorumFailure {
+  readonly response: null;
+  readonly isUnreachable: boolean;
+  readonly why: string;
+  /** True if the node has ended the connection. */
+  readonly isClosed?: true;
+  /** True if the node may have refused the certificate of this one. It then counts as unreachable too. */
+  readonly closedAfterHandshake?: true;
+  /** True if the node does not serve the request. */
+  readonly isUnsupported?: true;
+}
 
 /** Sends the requests of this node's replicas to other nodes. */
 export class QuorumClient {
@@ -29,7 +34,7 @@ export class QuorumClient {
   readonly #clusterId: string | null;
   readonly #endpoints: () => readonly NamedEndpoint[];
   /** Why the last request to a node was of no use. Nodes that answer are not in it. */
-  readonly #problems = new Map<number, string>();
+  readonly #problems = new Map<number, QuorumFailure>();
   readonly #refusing = new Set<number>();
   /** The nodes that were seen running, but could not be asked for their epoch, with the reason. */
   readonly #hidden = new Map<number, string>();
@@ -45,8 +50,8 @@ export class QuorumClient {
     this.#endpoints = endpoints;
   }
 
-  /** Returns why the last request to the node got no response, as in `QuorumOutcome`. Null if it got one. */
-  problemOf(nodeId: number): string | null {
+  /** Returns why the last request to the node got no response. Null if it got one. */
+  problemOf(nodeId: number): QuorumFailure | null {
     return this.#problems.get(nodeId) ?? null;
   }
 
@@ -72,8 +77,9 @@ export class QuorumClient {
   /** `answered` is called once, in a later event. */
   send(to: number, group: QuorumGroup, request: QuorumRequest, answered: (response: QuorumOutcome) => void): void {
     this.#send(to, group, request, (response) => {
-      if (response.response === null) this.#problems.set(to, response.why);
-      else this.#problems.delete(to);
+      if (response.response !== null) this.#problems.delete(to);
+      // An abandoned request can repeat the last reason, but lacks its details.
+      else if (response.why !== this.problemOf(to)?.why) this.#problems.set(to, response);
       answered(response);
     });
   }
@@ -133,7 +139,14 @@ function outcomeOfFailure(request: QuorumRequest, peerFailure: PeerFailure): Quo
   const { failure, why, closedAfterHandshake, servesOtherVersions } = peerFailure;
   if (failure !== 'unsupported') {
     const isUnreachable = failure === 'unreachable';
-    return { response: null, isUnreachable, why, ...(closedAfterHandshake && { closedAfterHandshake }) };
+    const isClosed = wasClosed(peerFailure);
+    return {
+      response: null,
+      isUnreachable,
+      why,
+      ...(isClosed && { isClosed }),
+      ...(closedAfterHandshake && { closedAfterHandshake }),
+    };
   }
   // A node that waits to join serves no Vote at all. An election without a pre-vote would only raise the epoch.
   if (kind !== 'vote' || !request.isPreVote || !servesOtherVersions) {

@@ -257,7 +257,7 @@ export class QuorumMember implements QuorumRequests {
     // The first request gets its whole time, because a founder takes its failure for the absence of a cluster.
     if (this.#client.epochOf(bootstrapNode) === null) return;
     // The log shows the reason of the last failure, so the real one must stay.
-    this.peers.abandon(bootstrapNode, this.#client.problemOf(bootstrapNode) ?? 'the connection is opened anew');
+    this.peers.abandon(bootstrapNode, this.#client.problemOf(bootstrapNode)?.why ?? 'the connection is opened anew');
   }
 
   /** Lets the first voter of a new cluster lead when nobody that it can ask knows of an older one. */

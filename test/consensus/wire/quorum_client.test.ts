@@ -3,7 +3,7 @@ import { test } from 'node:test';
 
 import { ZERO_UUID, uuidOfWords } from '../../../src/base/uuid.ts';
 import type { VoteRequest } from '../../../src/consensus/messages.ts';
-import { QuorumClient, type QuorumOutcome } from '../../../src/consensus/wire/quorum_client.ts';
+import { QuorumClient, type QuorumFailure, type QuorumOutcome } from '../../../src/consensus/wire/quorum_client.ts';
 import type { QuorumGroup } from '../../../src/consensus/wire/translation.ts';
 import type { PeerFailure } from '../../../src/client/peer_request.ts';
 import type { Peers } from '../../../src/client/peers.ts';
@@ -25,7 +25,7 @@ function ask(
 ): {
   readonly sent: Sent;
   readonly answer: QuorumOutcome;
-  readonly problem: string | null;
+  readonly problem: QuorumFailure | null;
   readonly isRefused: boolean;
   readonly epoch: number | null;
   readonly hidden: string | null;
@@ -134,9 +134,21 @@ test('a refusal also counts after silence, but does not undo an epoch', () => {
 });
 
 test('the client remembers why a node does not answer', () => {
-  assert.equal(ask({ errorCode: ErrorCode.INCONSISTENT_CLUSTER_ID }).problem, 'INCONSISTENT_CLUSTER_ID');
-  assert.equal(ask({ failure: 'unreachable', why: 'ECONNREFUSED' }).problem, 'ECONNREFUSED');
+  assert.equal(ask({ errorCode: ErrorCode.INCONSISTENT_CLUSTER_ID }).problem?.why, 'INCONSISTENT_CLUSTER_ID');
+  assert.equal(ask({ failure: 'unreachable', why: 'ECONNREFUSED' }).problem?.why, 'ECONNREFUSED');
   assert.equal(ask({ topics }).problem, null);
+});
+
+test('a connection that the node has ended is told apart from one that it never accepted', () => {
+  assert.equal(ask({ failure: 'unreachable', why: 'x', cause: 'closed' }).problem?.isClosed, true);
+  assert.equal(ask({ failure: 'unreachable', why: 'ECONNRESET' }).problem?.isClosed, true);
+  assert.equal(ask({ failure: 'unreachable', why: 'ECONNREFUSED' }).problem?.isClosed, undefined);
+});
+
+test('a request that is abandoned with the last reason keeps its details', () => {
+  const unsupported = { failure: 'unsupported', why: 'x' } as const;
+  assert.equal(ask({ failure: 'unreachable', why: 'x' }, false, [unsupported]).problem?.isUnsupported, true);
+  assert.equal(ask({ failure: 'unreachable', why: 'y' }, false, [unsupported]).problem?.isUnsupported, undefined);
 });
 
 test('a voter that does not know pre-votes says so, and can be asked for its vote', () => {
