@@ -19,11 +19,19 @@ export interface Visit {
  * Takes a client's steps to one address, up to the first that fails.
  *
  * @param source where the address is set, such as `-b`
+ * @param insteadOfSettings replaces any advice to change the client's settings, if these are known to be right
  */
-export async function visit(options: ClusterOptions, address: Address, source: string): Promise<Visit> {
+export async function visit(
+  options: ClusterOptions,
+  address: Address,
+  source: string,
+  insteadOfSettings?: string,
+): Promise<Visit> {
   const found: Visit = { checks: [], clusterId: null };
+  const failedBySettings: typeof failed = (step, finding, advice) => failed(step, finding, insteadOfSettings ?? advice);
+  const target = { options, address, server: addressText(address), source, found, failedBySettings };
   for (const step of [checkName, checkTcp, checkGreeting, checkSession]) {
-    found.checks.push(...(await step({ options, address, server: addressText(address), source, found })));
+    found.checks.push(...(await step(target)));
     if (found.checks.some(hasFailed)) break;
   }
   return found;
@@ -35,6 +43,8 @@ interface Target {
   readonly server: string;
   readonly source: string;
   readonly found: Visit;
+  /** Works like `failed`, for advice to change the client's settings. */
+  readonly failedBySettings: typeof failed;
 }
 
 async function checkName({ options, address: { host }, source }: Target): Promise<Check[]> {
@@ -70,7 +80,8 @@ async function checkTcp({ options, address, server, source }: Target): Promise<C
 }
 
 /** With TLS 1.3, a server rejects a client's certificate only after the handshake. So TLS counts once a response has come. */
-async function checkGreeting({ options, address, server, source }: Target): Promise<Check[]> {
+async function checkGreeting(target: Target): Promise<Check[]> {
+  const { options, address, server, source, failedBySettings } = target;
   const { tls, login } = options.link;
   const setTls = (hasTls: boolean): string =>
     `Set security.protocol=${securityProtocolWith(hasTls, login !== null)} ${WHERE_TO_SET}.`;
@@ -82,12 +93,12 @@ async function checkGreeting({ options, address, server, source }: Target): Prom
     return [secured, failed('protocol', `${server} is the port of a controller`, `${toListener}.`)];
   }
   if (tls === null && answer.cause !== 'silence' && (await speaksTls(address, options.requestTimeoutMs))) {
-    return [failed('tls', `${server} needs TLS`, setTls(true))];
+    return [failedBySettings('tls', `${server} needs TLS`, setTls(true))];
   }
   if (tls !== null && typeof (await greet(options, address, null)) === 'string') {
-    return [failed('tls', `${server} has no TLS`, setTls(false))];
+    return [failedBySettings('tls', `${server} has no TLS`, setTls(false))];
   }
-  if (answer.cause === 'unsecured') return [failed('tls', `${server}: ${answer.why}`, tlsAdvice(answer.why, source))];
+  if (answer.cause === 'unsecured') return [failedHandshake(answer.why, target)];
   const finding = `${server} ${options.explain(answer, 'ApiVersions', options.requestTimeoutMs)}`;
   if (answer.failure === 'refused') return [failed('protocol', finding, `${toListener}.`)];
   const ownKey =
@@ -98,33 +109,36 @@ async function checkGreeting({ options, address, server, source }: Target): Prom
   return [failed('protocol', finding, `${advice} ${toListener} if it names another server.`)];
 }
 
-/** The advice for a certificate that no setting of the client would make valid, such as an expired one. */
-export const REPLACE_CERTIFICATE = "Replace the certificate in the broker's ssl.keystore.location.";
+function failedHandshake(why: string, { server, source, failedBySettings }: Target): Check {
+  const finding = `${server}: ${why}`;
+  if (why.includes('trust store')) return failedBySettings('tls', finding, TRUST_AUTHORITY);
+  if (/requires a certificate|this side/.test(why)) return failedBySettings('tls', finding, SHOW_CERTIFICATE);
+  return failed('tls', finding, tlsAdvice(why, source));
+}
+
+const TRUST_AUTHORITY =
+  "Set ssl.truststore.location or ssl.ca.location to the authority that has signed the broker's certificate.";
+const SHOW_CERTIFICATE =
+  "Set ssl.keystore.location to a certificate that the broker's ssl.truststore.location accepts.";
 
 function tlsAdvice(why: string, source: string): string {
-  if (why.includes('trust store')) {
-    return "Set ssl.truststore.location or ssl.ca.location to the authority that has signed the broker's certificate.";
-  }
-  if (/requires a certificate|this side/.test(why)) {
-    return "Set ssl.keystore.location to a certificate that the broker's ssl.truststore.location accepts.";
-  }
   if (why.includes('ssl.endpoint.identification')) {
     return `Change ${source} to a name in the certificate, or give the broker another one in ssl.keystore.location.`;
   }
-  if (why.includes("server's certificate")) return REPLACE_CERTIFICATE;
+  if (why.includes("server's certificate")) return "Replace the certificate in the broker's ssl.keystore.location.";
   return `Check the port in ${source}, and ssl.enabled.protocols and ssl.cipher.suites on both sides. The broker may also require a client certificate; set ssl.keystore.location for this command.`;
 }
 
-async function checkSession({ options, address, server, found }: Target): Promise<Check[]> {
+async function checkSession({ options, address, server, found, failedBySettings }: Target): Promise<Check[]> {
   const { link } = options;
   using client = new ClusterClient({ ...options, servers: [address] });
   const nodeId = await client.anyBroker().catch((error: AdminError) => error);
-  if (typeof nodeId !== 'number') return [failed('login', nodeId.message, loginAdvice(nodeId.message, link))];
+  if (typeof nodeId !== 'number') return [failedBySettings('login', nodeId.message, loginAdvice(nodeId.message, link))];
   const loggedIn = passed('login', link.login === null ? 'not used' : `accepted with ${link.login.mechanism}`);
   const metadata = await client.metadata([]).catch((error: AdminError) => error);
   if (metadata instanceof Error) {
     const advice = await missingLogin(client, nodeId, metadata);
-    if (advice !== null) return [failed('login', `${server} needs a login`, advice)];
+    if (advice !== null) return [failedBySettings('login', `${server} needs a login`, advice)];
     return [loggedIn, failed('metadata', metadata.message, "Read the broker's log, or raise request.timeout.ms.")];
   }
   const { brokers, clusterId } = metadata;

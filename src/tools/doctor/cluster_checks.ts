@@ -10,7 +10,7 @@ import { addressText, isLoopback, isSameAddress } from '../../config/address.ts'
 import { ErrorCode } from '../../protocol/errors.ts';
 import type { MetadataResponse } from '../../protocol/schema/03_metadata.ts';
 import { describeConfigsRequest, describeConfigsResponse } from '../../protocol/schema/32_describe_configs.ts';
-import { REPLACE_CERTIFICATE, visit } from './address_checks.ts';
+import { visit } from './address_checks.ts';
 import { doubted, failed, hasFailed, passed, type Check, type Step } from './check.ts';
 
 /** What the client in question uses. */
@@ -59,18 +59,14 @@ async function checkBroker(cluster: ClusterClient, broker: Broker, metadata: Met
   const misleads = (why: string): Check =>
     failed('broker', `${advertises}, but ${why}`, `Change ${source} to an address at which clients reach that broker.`);
 
-  const { checks, clusterId } = await visit(cluster.options, broker, source);
+  // The client's settings have worked for a bootstrap server. If they fail here, this may be another listener.
+  const checkListener = `Check ${source}, and that this listener has the same TLS and SASL settings as the others.`;
+  const { checks, clusterId } = await visit(cluster.options, broker, source, checkListener);
   const failure = checks.find(hasFailed);
   if (failure !== undefined) {
     const isRemote = !cluster.options.servers.some(({ host }) => isLoopback(host));
     if (isRemote && isLoopback(broker.host)) return misleads('that leads each client to its own machine');
-    // The settings of the client have worked for a bootstrap server, so advice to change them would mislead. The address
-    // may be that of another listener.
-    const isAboutBroker = failure.advice === REPLACE_CERTIFICATE || failure.advice!.includes(source);
-    const advice = isAboutBroker
-      ? failure.advice!
-      : `Check ${source}, and that this listener has the same TLS and SASL settings as the others.`;
-    return failed('broker', `${advertises}, but ${failure.finding}`, advice);
+    return failed('broker', `${advertises}, but ${failure.finding}`, failure.advice!);
   }
   if (clusterId !== (metadata.clusterId ?? '')) return misleads(`another cluster answers there, ${clusterId}`);
 

@@ -29,7 +29,7 @@ const command = (line: string) =>
   millrace([...line.split(' '), ...(line.includes('timeout') ? [] : ['-X', 'request.timeout.ms=60000'])]);
 
 /** The listeners of the first of two brokers. Each but GOOD is advertised wrongly by the second. */
-const at = { GOOD: '', DEAD: '', TWIN: '', FOREIGN: '', CONTROLLER: '' };
+const at = { GOOD: '', DEAD: '', TWIN: '', FOREIGN: '', GUARDED: '', CONTROLLER: '' };
 let closed: string;
 /** A listener that asks for an OAuth token. */
 let oauth: string;
@@ -87,8 +87,8 @@ before(async () => {
     ...common,
     'node.id': 2,
     'process.roles': 'broker',
-    listeners: listOf({ GOOD: any, DEAD: any, TWIN: any, FOREIGN: any }),
-    'advertised.listeners': listOf({ GOOD: any, DEAD: closed, TWIN: at.TWIN, FOREIGN: lonely }),
+    listeners: listOf({ GOOD: any, DEAD: any, TWIN: any, FOREIGN: any, GUARDED: any }),
+    'advertised.listeners': listOf({ GOOD: any, DEAD: closed, TWIN: at.TWIN, FOREIGN: lonely, GUARDED: oauth }),
   });
   using cluster = clientOf(at.GOOD);
   while ((await cluster.metadata([])).brokers.length < 2) await cluster.pause(10);
@@ -135,6 +135,7 @@ test('doctor names the first step that fails, and the key to change', limit, asy
     [`-b ${at.DEAD}`, /^broker: .* refuses connections.*advertised\.listeners of broker 2/],
     [`-b ${at.TWIN}`, /^broker: .* another broker answers.*advertised\.listeners of broker 2/],
     [`-b ${at.FOREIGN}`, /^broker: .* another cluster answers.*advertised\.listeners of broker 2/],
+    [`-b ${at.GUARDED}`, /^broker: .* needs a login\. Check advertised\.listeners of broker 2, and that this listener/],
     [`-b ${at.GOOD} -t odrers`, /^leaders: topic odrers/],
     [`${loggedIn} -g packers`, /^coordinator: group packers.*millrace acl/],
     [`-b ${lonely} -X request.timeout.ms=3000`, /^coordinator: .*offsets\.topic\.replication\.factor/],
