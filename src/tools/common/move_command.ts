@@ -1,7 +1,7 @@
 /** What the commands that move replicas share: they show the plan, ask, throttle, wait, and remove the throttle. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
-import { AdminError, orFailure } from '../../admin/admin_error.ts';
+import { AdminError, beforeChange, orFailure } from '../../admin/admin_error.ts';
 import type { ClusterClient } from '../../admin/cluster_client.ts';
 import { holdElection } from '../../admin/elections.ts';
 import { latecomers } from '../../admin/moves/leftovers.ts';
@@ -42,7 +42,7 @@ export async function moveReplicas(
   goal: MoveGoal,
   { dryRun, throttle, detach }: MoveOptions,
 ): Promise<Report> {
-  const plan = await planMoves(cluster, goal);
+  const plan = await beforeChange(planMoves(cluster, goal), 'Alter on the cluster');
   const { partitions, warnings } = plan;
   const exitCode = plan.skipped.length > 0 ? 1 : 0;
   const copies = partitions

@@ -211,6 +211,8 @@ describe('ACLs, users and quotas', { timeout: 2 * hangLimitMs }, () => {
       ['topic delete secret', 'Delete on the topic'],
       ['topic records-delete secret --all', 'Delete on the topic'],
       ['topic partitions secret --count 2', 'Alter on the topic'],
+      ['topic alter secret --replication-factor 1', 'Alter on the cluster'],
+      ['cluster rebalance', 'Alter on the cluster'],
       ['transaction abort other', 'Write on the transactional id'],
       ['transaction abort -t secret -p 0 --start-offset 0', 'Alter on the cluster'],
       ['user delete bob', 'Alter on the cluster'],
