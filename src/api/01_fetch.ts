@@ -160,6 +160,7 @@ export class FetchHandler implements ApiHandler {
     plan.maxBytes = Math.min(Math.max(walker.maxBytes, 0), host.node.fetchBytesMax);
     // No response can hold more than `maxBytes`, so waiting for more would be in vain.
     plan.minBytes = Math.min(walker.minBytes, plan.maxBytes);
+    // An unknown level must not show open transactions.
     plan.readCommitted = walker.isolationLevel !== 0;
     plan.replicaId = walker.replicaId;
     plan.replicaEpoch = walker.replicaEpoch;

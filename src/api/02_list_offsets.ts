@@ -109,6 +109,7 @@ export class ListOffsetsHandler implements ApiHandler {
     const row = this.#row;
     into.errorCode = rejectionOfLeader(host, slot, asked.currentLeaderEpoch, row, body.replicaId === COMPARING_TOOL);
     if (into.errorCode !== ErrorCode.NONE) return done();
+    // An unknown isolation level counts as `read_committed`, as in Fetch.
     const readBy = body.replicaId !== CONSUMER ? 'replica' : body.isolationLevel === 0 ? 'uncommitted' : 'committed';
     const committedEnd = readBy === 'committed' ? row.lastStableOffset : row.highWatermark;
     const end = readBy === 'replica' ? row.logEndOffset : committedEnd;
