@@ -7,7 +7,7 @@ import { addressText, isEveryAddress, isSameAddress, type Address } from '../../
 import type { NodeConfig } from '../../config/node_config.ts';
 import { isAfterRecovery } from '../../consensus/other_history.ts';
 import { NO_NODE } from '../../consensus/replica_key.ts';
-import { QuorumClient, type QuorumOutcome } from '../../consensus/wire/quorum_client.ts';
+import { QuorumClient, type QuorumFailure } from '../../consensus/wire/quorum_client.ts';
 import type { ClusterImage } from '../../metadata/cluster_image.ts';
 import type { QuorumLog } from '../../metadata/quorum_log.ts';
 import type { Timer } from '../../port/clock.ts';
@@ -107,7 +107,7 @@ export class MissedRecovery {
   }
 
   /** A node that is down, belongs to another cluster, or serves no Fetch because it still waits to join, needs no warning. */
-  #warnIfUnasked(address: Address, failure: Extract<QuorumOutcome, { response: null }>): void {
+  #warnIfUnasked(address: Address, failure: QuorumFailure): void {
     // A refused certificate counts as unreachable too. It needs a warning here, because the link warns only at a second attempt.
     const isDown = failure.isUnreachable && !failure.closedAfterHandshake;
     if (isDown || failure.isUnsupported || failure.why === 'INCONSISTENT_CLUSTER_ID') return;
