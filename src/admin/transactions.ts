@@ -53,7 +53,7 @@ export async function reportedIds(
     if (listed.errorCode === ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED) {
       throw new AdminError(
         'denied',
-        'an open transaction has a transactional id that you may not describe',
+        "an open transaction has a transactional id that you may not describe; you need Describe on the transactional id '*', and no ACL that denies it for any id",
         listed.errorCode,
       );
     }

@@ -1,7 +1,7 @@
 import { deepEqual, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import { ClusterClient } from '../../src/admin/cluster_client.ts';
-import { abortTransaction, listTransactions, openTransaction } from '../../src/admin/transactions.ts';
+import { abortTransaction, listTransactions, openTransaction, reportedIds } from '../../src/admin/transactions.ts';
 import { ErrorCode } from '../../src/protocol/errors.ts';
 import type { Message } from '../../src/protocol/schema_language.ts';
 
@@ -128,4 +128,17 @@ test('a failure after an abort does not hide it', async () => {
 
 test('an abort whose coordinator has gone is in doubt', async () => {
   await rejects(abort(2, 1, 'Ongoing 1', 'gone'), /may still take effect/);
+});
+
+test('a coordinator that hides the owner of a producer id makes the error name the permission', async () => {
+  const parts = {
+    askAny: async () => ({ errorCode: 0, brokers: [{ brokerId: 1 }] }),
+    ask: async () => ({ errorCode: ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED }),
+    learn() {},
+  };
+  const cluster = Object.setPrototypeOf(parts, ClusterClient.prototype) as ClusterClient;
+  await rejects(
+    reportedIds(cluster, { stateFilters: [], producerIdFilters: [7n] }),
+    /Describe on the transactional id '\*'/,
+  );
 });
