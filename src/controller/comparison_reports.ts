@@ -87,5 +87,5 @@ const WAITS: Readonly<Record<Exclude<ElectionTime, 'now'>, string>> = {
   'after-return':
     'elections wait, because the living replicas were not in sync, are empty or were replaced, or because a missing ' +
     'broker is Apache Kafka or an older Millrace; this does not ' +
-    `end by itself; if brokers are missing, start them and repair their offline logs; otherwise ${GIVE_UP}`,
+    `end by itself; start any missing brokers and repair their offline logs, or ${GIVE_UP}`,
 };

@@ -74,7 +74,7 @@ export class ReplicaDirectories {
    * replacement would overwrite the other replicas. Returns null if a directory has failed: partitions without a log are
    * offline then, because it may contain them. Call this when the metadata is known and before this start registers the node.
    */
-  findMissing(): string | null {
+  findRefusal(): string | null {
     const online = new Set(this.#directories.all.filter(({ failure }) => failure === null).map(({ id }) => id));
     const registered = this.#image.cluster.brokers.get(this.#config.nodeId)?.logDirectories ?? [];
     this.#gone = registered.filter((id) => !online.has(id));
@@ -114,7 +114,7 @@ export class ReplicaDirectories {
 
   /**
    * Returns the names of partitions that start again without records, because somebody has removed their directories.
-   * Call it if `findMissing` has found nothing.
+   * Call it if `findRefusal` has found nothing.
    */
   findVanished(foundLogs: FoundLogs): string | null {
     const names: string[] = [];

@@ -188,7 +188,7 @@ function refusalOfEmptyLog(
     new Set([0]),
     SETTINGS,
     () => controllers.get(controllerId),
-  ).findMissing();
+  ).findRefusal();
 }
 
 test('a replaced last leader does not start while the controller would prefer its empty log to a living replica', () => {
@@ -229,7 +229,7 @@ test('a node that uses the node.id of another one is told so, and not to give up
       SETTINGS,
       () => undefined,
     );
-    return directories.findMissing()!;
+    return directories.findRefusal()!;
   };
   assert.match(refusalWhile(false), /^node\.id=2 belongs to the broker at other:9092/);
   assert.match(refusalWhile(false), /mount its disks/);
