@@ -1,4 +1,5 @@
 /** What a ConsumerGroupHeartbeat says. It leaves out the fields that have not changed. */
+import { javaTrim } from '../../../base/java_trim.ts';
 import { ErrorCode } from '../../../protocol/errors.ts';
 import type { ConsumerGroupHeartbeatRequest as Heartbeat } from '../../../protocol/schema/68_consumer_group_heartbeat.ts';
 import type { Client } from '../../coordinator_kind.ts';
@@ -73,7 +74,7 @@ function problemOfTexts(request: Heartbeat, { apiVersion, clientId }: Client): s
 
 function problemOfId(subject: string, id: string | null): string | null {
   if (!fitsInRecord(id)) return `${subject} is too long.`;
-  return id?.trim() === '' ? `${subject} is blank.` : null;
+  return id !== null && javaTrim(id) === '' ? `${subject} is blank.` : null;
 }
 
 function problemOfEpoch(request: Heartbeat): string | null {

@@ -1,4 +1,5 @@
 /** Checks a StreamsGroupHeartbeat, and reads what it says about its member. */
+import { javaTrim } from '../../../base/java_trim.ts';
 import { shortened } from '../../../base/visible_text.ts';
 import type { StreamsGroupHeartbeatRequest as Request } from '../../../protocol/schema/88_streams_group_heartbeat.ts';
 import type { Client } from '../../coordinator_kind.ts';
@@ -13,8 +14,9 @@ import { ID_CHARACTERS_MAX } from './topology_checks.ts';
 export function problemOfRequest(request: Request, { clientId }: Client): string | null {
   const { memberEpoch, instanceId, processId, userEndpoint, taskOffsets, taskEndOffsets } = request;
   for (const field of IDS) {
-    if (request[field]?.trim() === '') return `The ${field} is empty.`;
-    if (!fitsInRecord(request[field])) return `The ${field} is too long.`;
+    const id = request[field];
+    if (id !== null && javaTrim(id) === '') return `The ${field} is empty.`;
+    if (!fitsInRecord(id)) return `The ${field} is too long.`;
   }
   if (![clientId, processId].every(fitsInRecord)) return 'An id is too long.';
   const tags = request.clientTags ?? [];

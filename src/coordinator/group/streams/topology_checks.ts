@@ -7,7 +7,7 @@ import { rejection, type Rejection } from '../assigned/rejections.ts';
 import { fitsInRecord } from '../../record_text.ts';
 import { repartitionCounts } from './repartition_counts.ts';
 import { someOf } from './status.ts';
-import { inputsOf, partsOf, textsOf, Topology, type Subtopology } from './topology.ts';
+import { inputsOf, internalTopicsOf, partsOf, textsOf, Topology, type Subtopology } from './topology.ts';
 
 /** Rejects a topology that cannot run, whichever topics exist. */
 export function checkedTopology(sent: StreamsGroupTopologyValue): Topology | Rejection {
@@ -23,7 +23,7 @@ export function checkedTopology(sent: StreamsGroupTopologyValue): Topology | Rej
     return invalid(`it has more than ${PARTS_MAX} topics, configs and joins`);
   }
   if (epoch < 0) return invalid('its epoch is negative');
-  if (new Set(subtopologies.map((one) => one.subtopologyId)).size < subtopologies.length) {
+  if (hasDuplicates(subtopologies.map((one) => one.subtopologyId))) {
     return invalid('two subtopologies have the same id');
   }
   const topology = new Topology(sent);
@@ -50,8 +50,13 @@ function problemOf(one: Subtopology, { readers }: Topology): string | null {
   }
   if (inputs.length === 0) return 'reads no topic';
   // A partition has one offset. This also keeps a group from having more tasks than the cluster has partitions.
-  if (new Set(inputs).size < inputs.length || inputs.some((name) => readers.get(name) !== one)) {
+  if (hasDuplicates(inputs) || inputs.some((name) => readers.get(name) !== one)) {
     return 'has a topic that is read twice';
+  }
+  // A coordinator of Apache Kafka would fail every heartbeat of a group with either of these two.
+  if (hasDuplicates(one.stateChangelogTopics.map(({ name }) => name))) return 'names a changelog topic twice';
+  if (internalTopicsOf(one).some(({ topicConfigs }) => hasDuplicates(topicConfigs.map(({ key }) => key)))) {
+    return 'sets a config of a topic twice';
   }
   if (one.stateChangelogTopics.some(({ partitions }) => partitions !== 0)) {
     return 'sets the number of partitions of a changelog topic';
@@ -65,6 +70,10 @@ function problemOf(one: Subtopology, { readers }: Topology): string | null {
       repartitionSourceTopics.every((at) => at in one.repartitionSourceTopics),
   );
   return joinsItsOwn ? null : 'joins a topic that it does not read';
+}
+
+function hasDuplicates(texts: readonly string[]): boolean {
+  return new Set(texts).size < texts.length;
 }
 
 function invalid(why: string): Rejection {

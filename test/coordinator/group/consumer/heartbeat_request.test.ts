@@ -12,6 +12,7 @@ test('an invalid heartbeat is rejected with its reason, and creates no group', (
     [{ memberId: '' }, /member id is blank/],
     [{ instanceId: '' }, /instance\.id is blank/],
     [{ rackId: '' }, /rack is blank/],
+    [{ rackId: '\u0001' }, /rack is blank/],
     [{ groupId: long }, /too long/],
     [{ memberId: long }, /too long/],
     [{ instanceId: long }, /too long/],

@@ -18,6 +18,13 @@ const cases = {
   }),
   'reads no topic': topologyOf({}),
   'read twice': topologyOf(reader, reader),
+  'a changelog topic twice': topologyOf({ ...reader, stateChangelogTopics: [internal('log'), internal('log')] }),
+  'a config of a topic twice': topologyOf({
+    ...reader,
+    stateChangelogTopics: [
+      { ...internal('log'), topicConfigs: ['1', '2'].map((value) => ({ key: 'retention.ms', value })) },
+    ],
+  }),
   'partitions of a changelog': topologyOf({ ...reader, stateChangelogTopics: [internal('log', 1)] }),
   'negative number': topologyOf({ repartitionSourceTopics: [internal('r', -1)] }),
   'does not read': topologyOf({ ...reader, ...joinOf([0, 1]) }),
