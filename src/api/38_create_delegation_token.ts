@@ -1,7 +1,7 @@
 import { Call } from '../calls/table.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import { Rights } from '../security/authorizer/rights.ts';
-import { mayCreateTokenFor, ownerOf } from '../security/delegation_token.ts';
+import { areTooLongForToken, mayCreateTokenFor, ownerOf, principalOf } from '../security/delegation_token.ts';
 import { forwardedHandler } from './forwarded_call.ts';
 import { mayUseTokens, rejectedCreation } from './token_requests.ts';
 
@@ -22,8 +22,12 @@ export const createDelegationTokenHandler = forwardedHandler({
   refuse(body, { session }, { authorizer }) {
     const rejected = (errorCode: ErrorCode) => rejectedCreation(errorCode, body, session.principal);
     if (!mayUseTokens(session)) return rejected(ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED);
-    const isPermitted = mayCreateTokenFor(ownerOf(body, session.principal), new Rights(authorizer, session));
-    return isPermitted ? null : rejected(ErrorCode.DELEGATION_TOKEN_AUTHORIZATION_FAILED);
+    const owner = ownerOf(body, session.principal);
+    const isPermitted = mayCreateTokenFor(owner, new Rights(authorizer, session));
+    if (!isPermitted) return rejected(ErrorCode.DELEGATION_TOKEN_AUTHORIZATION_FAILED);
+    // A controller of Apache Kafka resigns if a principal does not fit into the token's record.
+    const isTooLong = areTooLongForToken([owner, session.principal, ...body.renewers.map(principalOf)]);
+    return isTooLong ? rejected(ErrorCode.POLICY_VIOLATION) : null;
   },
   convertRequest: (body) => body,
   notDone: (body) => rejectedCreation(ErrorCode.REQUEST_TIMED_OUT, body, ''),

@@ -14,7 +14,13 @@ import {
 } from '../protocol/schema/metadata/delegation_token_record.ts';
 import { removeDelegationTokenRecord } from '../protocol/schema/metadata/remove_delegation_token_record.ts';
 import type { Rights } from '../security/authorizer/rights.ts';
-import { mayCreateTokenFor, ownerOf, principalOf, tokenExpiresWallMs } from '../security/delegation_token.ts';
+import {
+  areTooLongForToken,
+  mayCreateTokenFor,
+  ownerOf,
+  principalOf,
+  tokenExpiresWallMs,
+} from '../security/delegation_token.ts';
 import type { DecisionRejection } from './decider.ts';
 
 /** The decided metadata, and the time of the decision. */
@@ -156,8 +162,7 @@ function hasSpace(
   principals: readonly string[],
   bytesMax: number,
 ): boolean {
-  const characters = principals.reduce((sum, { length }) => sum + length, 0);
-  if (tokens.size >= TOKENS_MAX || bytes >= bytesMax || characters > PRINCIPAL_CHARACTERS_MAX) return false;
+  if (tokens.size >= TOKENS_MAX || bytes >= bytesMax || areTooLongForToken(principals)) return false;
   const owned = [...tokens.values()].filter((token) => token.owner === owner);
   const ownedBytes = owned.reduce((sum, token) => sum + tokenBytes(token), 0);
   return owned.length < OWNER_SHARE_MAX * TOKENS_MAX && ownedBytes < OWNER_SHARE_MAX * bytesMax;
@@ -208,5 +213,3 @@ const HEAP_SHARE_MAX = 1 / 16;
 const OWNER_SHARE_MAX = 1 / 5;
 /** A renewer with a short name takes several times as much memory as its characters. */
 const RENEWERS_MAX = 50;
-/** Of the owner, the requester and the renewers of a token together. */
-const PRINCIPAL_CHARACTERS_MAX = 2048;

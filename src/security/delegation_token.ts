@@ -62,6 +62,13 @@ export function mayCreateTokenFor(owner: string, rights: Rights): boolean {
   return logins.every((one) => rights.allows(Operation.CreateTokens, Resource.User, one));
 }
 
+/** Returns whether the owner, the requester and the renewers of a token have too many characters together. */
+export function areTooLongForToken(principals: readonly string[]): boolean {
+  return principals.reduce((sum, { length }) => sum + length, 0) > PRINCIPAL_CHARACTERS_MAX;
+}
+
+const PRINCIPAL_CHARACTERS_MAX = 2048;
+
 /** Returns the fields in which responses name the owner and the requester of a token. */
 export function partiesOf({ owner, requester }: Pick<DelegationTokenRecord, 'owner' | 'requester'>) {
   const { principalType: tokenRequesterPrincipalType, principalName: tokenRequesterPrincipalName } =

@@ -347,6 +347,16 @@ test('a token for another user needs the permission on the broker too, because t
   assert.equal(codeOf(cluster.edge, 'alice'), ErrorCode.DELEGATION_TOKEN_AUTHORIZATION_FAILED);
 });
 
+test('the broker itself refuses a token whose principals are too long', () => {
+  const cluster = Cluster.whole('User:first;User:edge');
+  const codeOf = (length: number): number => {
+    const renewers = [{ principalType: 'User', principalName: 'x'.repeat(length) }];
+    return cluster.ask('alice', cluster.edge, Calls.CreateDelegationToken, { renewers, maxLifetimeMs: -1n }).errorCode;
+  };
+  // The first error shows that the controller was asked.
+  assert.deepEqual([2000, 32_767].map(codeOf), [ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED, ErrorCode.POLICY_VIOLATION]);
+});
+
 test('a request that outgrows a limit on its way to the controller does not hold up those of others', () => {
   const cluster = Cluster.whole();
   const { first, edge, world } = cluster;
