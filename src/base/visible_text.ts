@@ -15,6 +15,11 @@ export function visibleText(text: string): string {
   return text.replace(CONTROLS, (found) => SHORT_ESCAPES[found] ?? `\\u{${found.codePointAt(0)!.toString(16)}}`);
 }
 
+/** Quotes a name that begins or ends with a space. In a table, it would look like the name without that space. */
+export function quotedIfPadded(name: string): string {
+  return name === name.trim() ? name : `"${name}"`;
+}
+
 /** Escapes the control characters that JSON allows in its strings, but on which a terminal may act. */
 export function visibleJson(json: string): string {
   if (PLAIN.test(json)) return json;

@@ -5,6 +5,7 @@ import { AdminError, beforeChange, orFailure } from '../../admin/admin_error.ts'
 import type { ClusterClient } from '../../admin/cluster_client.ts';
 import type { Acl } from '../../admin/shapes/acls.ts';
 import { countText } from '../../base/figures.ts';
+import { quotedIfPadded } from '../../base/visible_text.ts';
 import { addClientOptions, type ParsedClientOptions } from '../common/client_arguments.ts';
 import { addYesOption, withCluster, type Report, type Session } from '../common/cluster_command.ts';
 import { FAILED } from '../common/command_result.ts';
@@ -106,13 +107,13 @@ function spellingWarnings(acls: readonly Acl[], choice: AclChoice): string[] {
 }
 
 const COLUMNS: readonly Column<Acl>[] = [
-  ['principal', ({ principal }) => principal],
+  ['principal', ({ principal }) => quotedIfPadded(principal)],
   ['permission', ({ permission }) => permission],
   ['operation', ({ operation }) => operation],
   ['resource', ({ resourceType }) => resourceType],
-  ['name', ({ resourceName }) => resourceName],
+  ['name', ({ resourceName }) => quotedIfPadded(resourceName)],
   ['pattern', ({ pattern }) => pattern],
-  ['host', ({ host }) => host],
+  ['host', ({ host }) => quotedIfPadded(host)],
 ];
 
 const CREATE_HELP = `

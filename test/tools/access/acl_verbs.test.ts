@@ -96,3 +96,12 @@ test('an empty prefix does not stand for the tokens of all users', () => {
       .resourceName;
   deepEqual(['', 'team-', 'User:'].map(nameOf), ['', 'User:team-', 'User:']);
 });
+
+test('a list quotes the names that begin or end with a space', async () => {
+  const acls = [ENTRY, { ...ENTRY, principal: 'User:alice ', host: ' 10.0.0.1' }];
+  const cluster = { askAny: () => ({ errorCode: 0, resources: [{ ...topic('t\u00a0'), acls }] }) };
+  const options = { principal: ['User:alice', 'User:alice '], dryRun: true };
+  const { text } = await deleteMatches(cluster as unknown as ClusterClient, options, { confirm: () => fail() });
+  match(text, /^User:alice +allow .* "t\u00a0" +literal +\*$/m);
+  match(text, /^"User:alice " +allow .* " 10\.0\.0\.1"$/m);
+});

@@ -3,6 +3,7 @@ import type { VNode } from 'preact';
 import { aclWarnings } from '../../../admin/access_warnings.ts';
 import { CLUSTER_RESOURCE, OPERATIONS, PATTERNS, PERMISSIONS, RESOURCE_TYPES } from '../../../admin/acl_words.ts';
 import type { Acl } from '../../../admin/shapes/acls.ts';
+import { quotedIfPadded } from '../../../base/visible_text.ts';
 import { Change } from '../../parts/change.tsx';
 import type { CommandLine } from '../../parts/command.tsx';
 import { Opens } from '../../parts/dialog.tsx';
@@ -41,7 +42,7 @@ export function Acls(): VNode {
 }
 
 const COLUMNS: Column<Acl>[] = [
-  { title: 'Principal', sort: 'principal', cell: ({ principal }) => <Name of={principal} /> },
+  { title: 'Principal', sort: 'principal', cell: ({ principal }) => <Name of={quotedIfPadded(principal)} /> },
   {
     title: 'Operation',
     cell: ({ permission, operation }) => (
@@ -59,11 +60,11 @@ const COLUMNS: Column<Acl>[] = [
           {resourceType}
           {pattern === 'prefixed' && ' starting with'}
         </span>{' '}
-        <Name of={resourceName} />
+        <Name of={quotedIfPadded(resourceName)} />
       </>
     ),
   },
-  { title: 'Host', cell: ({ host }) => <Name of={host} /> },
+  { title: 'Host', cell: ({ host }) => <Name of={quotedIfPadded(host)} /> },
 ];
 
 function CreateAcl(): VNode {
