@@ -1,11 +1,16 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { closeSync, mkdtempDisposableSync, openSync } from 'node:fs';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { createServer } from 'node:tls';
+import { readTlsSettings, TlsProblem } from '../../src/config/tls_config.ts';
 import { allocatePartOfPool, PoolBudget } from '../../src/platform/disk/pool_budget.ts';
 import { createOAuth } from '../../src/platform/oauth/oauth.ts';
+import { createAuthority, issueCertificate } from '../../src/platform/tls/certificates.ts';
 import { OAuthFailure, type OAuth } from '../../src/port/oauth.ts';
 import { Issuer } from '../security/sasl/oauth/issuer.ts';
 
@@ -50,6 +55,27 @@ test('a document loses its byte order mark', async () => {
   const fetched = await new Promise((resolve) => createOAuth().fetch(request, resolve));
   assert.deepEqual(fetched, { status: 200, text: '{"keys":[]}' });
 });
+
+for (const [issuer, options, advice] of [
+  ['has only a suite with CBC', { maxVersion: 'TLSv1.2', ciphers: 'ECDHE-ECDSA-AES256-SHA384' }, /ssl\.cipher\.suites/],
+  ['requires a certificate', { requestCert: true }, /^the server requires a certificate/],
+] as const) {
+  test(`the failure at an issuer that ${issuer} says what to set`, async () => {
+    const authority = await createAuthority({ subject: 'CN=ca', validDays: 1 });
+    const own = await issueCertificate(authority, { subject: 'CN=i', hosts: ['127.0.0.1'], validDays: 1 });
+    await using server = createServer({ key: own.key, cert: own.certificate, ...options });
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}/keys`;
+    const tls = readTlsSettings(
+      (key) => (key === 'ssl.truststore.certificates' ? authority.certificate : null),
+      'client',
+    );
+    assert.ok(!(tls instanceof TlsProblem));
+    const outcome = await new Promise((resolve) => createOAuth().fetch({ url, tls, timeoutMs: 60_000 }, resolve));
+    assert.ok(outcome instanceof OAuthFailure);
+    assert.match(outcome.why, advice);
+  });
+}
 
 test('a file that hangs fails in time, and is not opened again meanwhile', { timeout: 5000 }, async (t) => {
   const directory = mkdtempDisposableSync(join(tmpdir(), 'millrace-oauth-'));

@@ -6,6 +6,7 @@ import type { DocumentRequest, FetchedDocument } from '../../port/oauth.ts';
 import type { TlsSettings } from '../../port/tls.ts';
 import { withinBudget, type PoolBudget } from '../disk/pool_budget.ts';
 import { TlsContext } from '../tls/context.ts';
+import { describeFailure } from '../tls/reasons.ts';
 import { stampOf } from '../tls/stores.ts';
 
 const DOCUMENT_BYTES_MAX = 1024 * 1024;
@@ -74,6 +75,8 @@ function beginRead(
 /** Returns one line. The error of a host with several addresses has only a code. */
 export function reasonOf(error: unknown): string {
   const { message, code } = error as NodeJS.ErrnoException;
+  // With TLS 1.3, a server refuses the certificate of a client only after the handshake.
+  if (String(code).startsWith('ERR_SSL_')) return describeFailure(error as Error);
   return (message || code || 'unknown error').split('\n')[0]!;
 }
 

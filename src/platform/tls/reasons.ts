@@ -41,6 +41,10 @@ const FAILURES: readonly (readonly [RegExp, string])[] = [
   [/ALERT_CERTIFICATE_REQUIRED/, 'the server requires a certificate; set ssl.keystore.location'],
   [/ALERT_(?:UNKNOWN_CA|\w+_CERTIFICATE|CERTIFICATE_)/, 'the peer does not accept the certificate of this side'],
   [/UNSUPPORTED_PROTOCOL|ALERT_PROTOCOL_VERSION/, 'the peer speaks none of ssl.enabled.protocols'],
+  [
+    /ALERT_HANDSHAKE_FAILURE/,
+    'the peer has refused the handshake; it may require a certificate, or a cipher suite that ssl.cipher.suites lacks',
+  ],
   [/KEY_TOO_SMALL/, 'a key is too short; RSA needs at least 2048 bits'],
   [/NO_SHARED_CIPHER/, 'the peer offers no cipher suite that fits ssl.cipher.suites and the key'],
 ];
