@@ -140,7 +140,9 @@ class JaasReader {
     if (at === undefined) return new InvalidValue(`ends where JAAS needs ${what}`);
     const lines = this.#text.slice(0, at).split('\n');
     const place = `line ${lines.length}, column ${lines.at(-1)!.length + 1}`;
-    const remark = this.#text[at] === '#' ? '; a comment begins with //, not with #' : '';
+    // A properties file joins continued lines, so there a // would hide the rest of the module.
+    const comment = this.#text.includes('\n') ? 'begins with //, not with #' : 'stands between /* and */, not behind #';
+    const remark = this.#text[at] === '#' ? `; a comment ${comment}` : '';
     return new InvalidValue(`is not JAAS near ${place}, which needs ${what}${remark}`);
   }
 }

@@ -89,3 +89,9 @@ test('the errors about a missing login module name the JAAS file and its section
   );
   assert.deepEqual(warnings, []);
 });
+
+test('a # in a value of one line gets advice that works there', () => {
+  const { requirement } = parseLoginModule('M required a="1" # b="2" c="3";') as InvalidValue;
+  assert.match(requirement, /between \/\* and \*\//);
+  assert.ok(!(parseLoginModule('M required a="1" /* b="2" */ c="3";') instanceof InvalidValue));
+});
