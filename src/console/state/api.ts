@@ -105,8 +105,10 @@ async function request(path: string, options: RequestInit, doubt = ''): Promise<
   if (response.status === 401 && path !== '/session') apiEvents.dispatchEvent(new Event('session'));
   // A proxy has its own pages for errors.
   const { error } = (await response.json().catch(() => ({}))) as Partial<ApiFailure>;
+  const { status } = response;
+  const advice = status === 401 || status === 403 ? '. If a proxy asks for a login, reload the page' : '';
   throw new ApiError(
     error?.kind ?? 'unavailable',
-    error?.message ?? `${location.host} responds with ${response.status}${response.status >= 500 ? doubt : ''}`,
+    error?.message ?? `${location.host} responds with ${status}${status >= 500 ? doubt : advice}`,
   );
 }
