@@ -1,6 +1,6 @@
 import * as v from 'valibot';
 
-import { index } from './common.ts';
+import { index, missingNode } from './common.ts';
 import { topicPartitions } from './groups.ts';
 
 /** `GET /transaction`, which returns a `Transaction`. */
@@ -38,3 +38,13 @@ export const hangingTransaction = v.object({
   lastWriteMs: v.number(),
 });
 export type HangingTransaction = v.InferOutput<typeof hangingTransaction>;
+
+/** `GET /transactions/hanging`. */
+export const hangingPage = v.object({
+  items: v.array(hangingTransaction),
+  total: v.number(),
+  missing: v.array(missingNode),
+  /** The topics that the search has left out, because the user may not read them. */
+  unreadableTopics: v.array(v.string()),
+});
+export type HangingPage = v.InferOutput<typeof hangingPage>;

@@ -110,19 +110,21 @@ interface ListProps<Row> extends Common<Row> {
   readonly tools?: Children;
 }
 
-interface RemoteListProps<Row> extends ListProps<Row> {
+interface RemoteListProps<Row, Data> extends ListProps<Row> {
   readonly path: string;
   readonly parameters?: Parameters;
   readonly pauseMs?: number;
-  /** Replaces `empty` while a node is missing, which may have rows. */
-  readonly emptyIfMissing?: VNode;
+  /** Says what else than a missing node's part the response leaves out, if anything. */
+  readonly gapOf?: (data: Data) => string | null;
+  /** Replaces `empty` while a node is missing or the response has a gap, because rows may be missing too. */
+  readonly emptyIfIncomplete?: VNode;
 }
 
 /** A list that the API filters, sorts and pages. */
-export function List<Row>(props: RemoteListProps<Row>): VNode {
-  const { empty, emptyIfMissing = empty } = props;
+export function List<Row, Data extends Page<Row> = Page<Row>>(props: RemoteListProps<Row, Data>): VNode {
+  const { empty, emptyIfIncomplete = empty, gapOf } = props;
   const { filter, sort, order, offset } = useChoice();
-  const query = useQuery<Page<Row>>(
+  const query = useQuery<Data>(
     props.path,
     { ...props.parameters, filter, sort, order, offset, limit: PAGE_ROWS },
     { pauseMs: props.pauseMs },
@@ -131,9 +133,16 @@ export function List<Row>(props: RemoteListProps<Row>): VNode {
     <>
       <Toolbar {...props} />
       <Loaded query={query}>
-        {({ items, total, missing }) => (
-          <Rows {...props} rows={items} total={total} empty={missing.length > 0 ? emptyIfMissing : empty} />
-        )}
+        {(data) => {
+          const gap = gapOf?.(data);
+          const isComplete = data.missing.length === 0 && !gap;
+          return (
+            <>
+              {gap && <Notice tone="warn">{gap}</Notice>}
+              <Rows {...props} rows={data.items} total={data.total} empty={isComplete ? empty : emptyIfIncomplete} />
+            </>
+          );
+        }}
       </Loaded>
     </>
   );

@@ -1,6 +1,7 @@
 import type { VNode } from 'preact';
 
-import type { HangingTransaction, Transaction } from '../../admin/shapes/transactions.ts';
+import type { HangingPage, HangingTransaction, Transaction } from '../../admin/shapes/transactions.ts';
+import { countText } from '../../base/figures.ts';
 import { Change } from '../parts/change.tsx';
 import { Opens } from '../parts/dialog.tsx';
 import { Badge, Empty, Tabs, View } from '../parts/layout.tsx';
@@ -25,7 +26,7 @@ export function Transactions(): VNode {
   );
   const someMayHang = (
     <Empty title="The search is incomplete">
-      It has found no hanging transaction, but could not look at the partitions of the nodes that are missing.
+      It has found no hanging transaction, but could not look at all partitions.
     </Empty>
   );
   return (
@@ -41,13 +42,20 @@ export function Transactions(): VNode {
               pauseMs={30_000}
               columns={HANGING_COLUMNS}
               empty={noneHangs}
-              emptyIfMissing={someMayHang}
+              gapOf={unreadableText}
+              emptyIfIncomplete={someMayHang}
             />
           ),
         }}
       />
     </View>
   );
+}
+
+function unreadableText({ unreadableTopics: topics }: HangingPage): string | null {
+  if (topics.length === 0) return null;
+  const names = topics.slice(0, 10).join(', ') + (topics.length > 10 ? ', …' : '');
+  return `The search needs the permission Read, and has left out ${countText(topics.length, 'topic')}: ${names}`;
 }
 
 const COLUMNS: Column<Transaction>[] = [

@@ -524,10 +524,17 @@ describe('the console of a cluster', { skip }, () => {
   });
 
   test('the tab Hanging does not say that no transaction hangs while a node is missing', async () => {
-    const json = { items: [], total: 0, missing: [{ nodeId: 2, why: 'it is silent' }] };
+    const json = { items: [], total: 0, missing: [{ nodeId: 2, why: 'it is silent' }], unreadableTopics: [] };
     await ui.page.route('**/transactions/hanging?*', (route) => route.fulfill({ json }), { times: 1 });
     await ui.visit('transactions?tab=hanging', 'Node 2 is missing from this view', 'The search is incomplete');
     equal(await ui.page.getByText('No transaction hangs').count(), 0);
+  });
+
+  test('the tab Hanging names the topics that the user may not read', async () => {
+    const json = { items: [], total: 0, missing: [], unreadableTopics: ['salaries'] };
+    await ui.visit('transactions');
+    await ui.page.route('**/transactions/hanging?*', (route) => route.fulfill({ json }), { times: 1 });
+    await ui.visit('transactions?tab=hanging', 'has left out 1 topic: salaries', 'The search is incomplete');
   });
 
   test('long names leave the lag in view on a small laptop', async () => {

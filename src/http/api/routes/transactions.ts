@@ -4,6 +4,7 @@ import { abortHanging, findHanging } from '../../../admin/hanging_transactions.t
 import { comparePartitions, partitionName } from '../../../admin/partitions.ts';
 import { pageOf } from '../../../admin/shapes/common.ts';
 import {
+  hangingPage,
   hangingTransaction,
   transaction,
   transactionAbort,
@@ -69,11 +70,14 @@ export const transactionRoutes = (host: ApiHost): ApiRoute[] => [
       topic: v.optional(v.string()),
       olderThanMs: v.optional(v.number()),
     }),
-    output: pageOf(hangingTransaction),
+    output: hangingPage,
     async respond({ input, user }) {
       const among = input.topic === undefined ? await unstableTopics(host, user) : undefined;
-      const { items, missing } = await findHanging(user.cluster, { ...input, among });
-      return paged(items, input, partitionName, missing, comparePartitions);
+      const unreadable = new Set<string>();
+      const onUnreadable = (name: string): void => void unreadable.add(name);
+      const { items, missing } = await findHanging(user.cluster, { ...input, among, onUnreadable });
+      const page = paged(items, input, partitionName, missing, comparePartitions);
+      return { ...page, unreadableTopics: [...unreadable].sort() };
     },
   }),
   route({
