@@ -33,8 +33,10 @@ export function findGroup(cluster: ClusterClient, id: string): Promise<Described
 /** Returns a group with its members, or rejects. */
 export async function existingGroup(cluster: ClusterClient, id: string): Promise<DescribedGroup> {
   const group = await findGroup(cluster, id);
-  if (group === null) throw new AdminError('not-found', `group ${id} does not exist`, ErrorCode.GROUP_ID_NOT_FOUND);
-  return group;
+  if (group !== null) return group;
+  const message =
+    id === '' ? 'the name of the group is empty, and no group has that name' : `group ${id} does not exist`;
+  throw new AdminError('not-found', message, ErrorCode.GROUP_ID_NOT_FOUND);
 }
 
 /**

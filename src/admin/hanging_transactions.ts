@@ -72,9 +72,9 @@ export async function findHanging(
 
 /** Returns the transaction that starts at an offset. Rejects unless it hangs. */
 export async function hangingAt(cluster: ClusterClient, start: TransactionStart): Promise<HangingTransaction> {
-  const partitions = await chosenPartitions(cluster, start.topic, [start.partition]);
+  const partitions = await namingRights(chosenPartitions(cluster, start.topic, [start.partition]));
   const stillOpen = async (): Promise<HangingTransaction> => {
-    const { open, missing } = await openIn(cluster, partitions);
+    const { open, missing } = await namingRights(openIn(cluster, partitions));
     if (missing[0] !== undefined) throw new AdminError('unavailable', missing[0].why);
     const found = open.find(({ startOffset }) => startOffset === start.startOffset);
     if (found === undefined) {
@@ -97,6 +97,14 @@ export async function hangingAt(cluster: ClusterClient, start: TransactionStart)
   if (now.producerEpoch === found.producerEpoch && now.lastWriteMs === found.lastWriteMs) return now;
   // The marker would also abort the new transaction, which the coordinator may then commit.
   throw new AdminError('conflict', 'the producer of the transaction has written again; stop it first');
+}
+
+/** Makes the denial of a topic name all that the check needs, so that the user can ask for it at once. */
+async function namingRights<Result>(lookup: Promise<Result>): Promise<Result> {
+  const result = await orFailure(lookup);
+  if (!(result instanceof AdminError)) return result;
+  if (result.errorCode !== ErrorCode.TOPIC_AUTHORIZATION_FAILED) throw result;
+  throw new AdminError(result.kind, `${result.message}; ${CHECK_RIGHTS}`, result.errorCode);
 }
 
 /** Writes an abort marker into one partition, if the transaction hangs there. */
@@ -192,13 +200,8 @@ async function ownersOf(
     }
   }
   if (open.every((one) => owners.has(producerKey(one)))) return owners;
-  if (before === null) await checkHiddenLog(cluster);
-  if (!(await mayDescribeAllIds(cluster))) {
-    throw new AdminError(
-      'denied',
-      "cannot tell which transactions hang without the right to describe the transactional id '*'",
-    );
-  }
+  if (before === null && (await isLogHidden(cluster))) throw cannotSee(`the topic ${TRANSACTION_LOG}`, isForAbort);
+  if (!(await mayDescribeAllIds(cluster))) throw cannotSee("the transactional id '*'", isForAbort);
   if (!(unready instanceof AdminError)) return owners;
   throw new AdminError(unready.kind, `cannot tell which transactions hang: ${unready.message}`);
 }
@@ -235,13 +238,17 @@ async function checkMarkerRights(cluster: ClusterClient, nodeId: number): Promis
   );
 }
 
-/** Rejects if the user cannot see who the coordinators are. One could then be missing unnoticed, or not know of its election. */
-async function checkHiddenLog(cluster: ClusterClient): Promise<void> {
+/** Whether the user cannot see who the coordinators are. One could then be missing unnoticed, or not know of its election. */
+async function isLogHidden(cluster: ClusterClient): Promise<boolean> {
   const [log] = (await cluster.metadata([TRANSACTION_LOG])).topics;
-  if (log?.errorCode !== ErrorCode.TOPIC_AUTHORIZATION_FAILED) return;
-  throw new AdminError(
+  return log?.errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+}
+
+function cannotSee(resource: string, isForAbort: boolean): AdminError {
+  const needs = isForAbort ? `${CHECK_RIGHTS}; the change itself needs Alter on the cluster` : CHECK_RIGHTS;
+  return new AdminError(
     'denied',
-    `cannot tell which transactions hang without the right to describe the topic ${TRANSACTION_LOG}`,
+    `cannot tell which transactions hang without the right to describe ${resource}; ${needs}`,
   );
 }
 
@@ -288,5 +295,6 @@ const startKey = (one: TransactionStart): string => `${partitionName(one)} ${one
 /** The authorized operations (KIP-430) that allow a user to write markers. */
 const MARKER_RIGHTS = (1 << Operation.Alter) | (1 << Operation.ClusterAction);
 const TRANSACTION_LOG = COORDINATOR_LOGS.transaction;
+const CHECK_RIGHTS = `the whole check needs Read on the topic, and Describe on the topic ${TRANSACTION_LOG} and on the transactional id '*'`;
 const DESCRIBE_PRODUCERS = { request: describeProducersRequest, response: describeProducersResponse };
 const WRITE_MARKERS = { request: writeTxnMarkersRequest, response: writeTxnMarkersResponse };

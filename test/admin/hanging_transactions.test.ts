@@ -141,7 +141,10 @@ test('nothing is said to hang, or aborted, for a user who cannot see who the coo
       askAny: () => ({ errorCode: 0, brokers: [{ brokerId: 1 }], transactionStates: [{ errorCode: 0 }] }),
     });
   await rejects(findHanging(hiding(), { topic: 't' }), /describe the topic __tr/);
-  await rejects(abortHanging(hiding(), { topic: 't', partition: 0, startOffset: 5 }), /describe the topic __tr/);
+  await rejects(
+    abortHanging(hiding(), { topic: 't', partition: 0, startOffset: 5 }),
+    /describe the topic __tr.*transactional id '\*'.*Alter on the cluster/,
+  );
 });
 
 test("nothing is aborted while a coordinator has not heard of the user's rights", async () => {

@@ -18,6 +18,7 @@ import { askPatiently } from '../patient_requests.ts';
 import { Run } from '../records/record_commands.ts';
 import { WireClient } from '../wire_client.ts';
 import { untilEachHas, wireConsumer, wireStreamsMember } from '../wire_members.ts';
+import { FIND, WireProducer } from '../wire_transactions.ts';
 import { CommandRunner } from './command_runner.ts';
 
 const SCRAM = 'org.apache.kafka.common.security.scram.ScramLoginModule required';
@@ -214,13 +215,16 @@ describe('ACLs, users and quotas', { timeout: 2 * hangLimitMs }, () => {
       ['topic alter secret --replication-factor 1', 'Alter on the cluster'],
       ['cluster rebalance', 'Alter on the cluster'],
       ['transaction abort other', 'Write on the transactional id'],
-      ['transaction abort -t secret -p 0 --start-offset 0', 'Alter on the cluster'],
       ['user delete bob', 'Alter on the cluster'],
       ['acl delete --principal bob', 'Alter on the cluster'],
       ['quota delete --user bob', 'AlterConfigs on the cluster'],
     ] as const) {
       await bob.refuses(line, new RegExp(`AUTHORIZATION_FAILED\\); the change itself needs ${needed}`));
     }
+    await bob.refuses(
+      'transaction abort -t secret -p 0 --start-offset 0',
+      /Read on the topic.*__transaction_state.*transactional id '\*'; the change itself needs Alter on the cluster/,
+    );
     await admin.refuses('group delete absent', /does not exist\n$/);
   });
 
@@ -332,6 +336,26 @@ describe('ACLs, users and quotas', { timeout: 2 * hangLimitMs }, () => {
     deepEqual(await root.ask('DELETE', `/acls?${new URLSearchParams(acl).toString()}`), { acls: [acl] });
     await root.ask('DELETE', '/users?name=eve');
     await becomes(listed('/users'), []);
+  });
+
+  test('the route says that the name of a group is empty', { skip: skipOnKafka }, async () => {
+    match((await api.as('root', 'word').failure('GET', '/group?id=')).message, /^the name of the group is empty/);
+  });
+
+  test('the search for hanging transactions names the topics that it may not read', { skip: skipOnKafka }, async () => {
+    await admin.expect('topic create salaries -p 1');
+    await admin.expect('acl create --principal ida --operation describe -t salaries');
+    await admin.expect(`user create ida --password-file ${fileWith('word')}`);
+    await logsIn(loginOf('ida', 'word'));
+    using client = await WireClient.connect(broker.port);
+    const ask = askPatiently(client);
+    const roles = { coordinator: ask, leader: ask };
+    await ask(FIND, 4, { keyType: 1, coordinatorKeys: ['payroll'] });
+    const producer = new WireProducer('payroll', false);
+    await producer.init(roles);
+    await producer.send(roles, 'salaries', 'open');
+    const search = (): Promise<unknown> => api.as('ida', 'word').get('/transactions/hanging');
+    await becomes(search, { items: [], total: 0, missing: [], unreadableTopics: ['salaries'] });
   });
 
   test('simultaneous changes neither create a user twice nor undo its deletion', { skip: skipOnKafka }, async () => {
