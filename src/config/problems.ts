@@ -17,8 +17,12 @@ export function nameSetting(setting: StoredConfig): string {
   return `${key.name} = ${shownText(quoted(text), setting.isSecret)} (${origin.place})`;
 }
 
-/** Returns the value, or asterisks if it is secret. If lines have run together, the value can also contain a secret. */
+/**
+ * Returns the value, or asterisks if it is secret. An empty value stays empty, because asterisks would hide that mistake.
+ * If lines have run together, the value can also contain a secret.
+ */
 export function shownText(text: string, isSecret: boolean): string {
+  if (text === '') return text;
   return isSecret ? '******' : text.replace(/((?:password|secret|jaas\.config)\s*=).*/is, '$1******');
 }
 

@@ -71,7 +71,7 @@ test('wrong configs for joining are refused', () => {
     ['millrace.seeds=', /^millrace\.seeds =  \(.*\) must not be empty/],
     ['millrace.seeds=a', /millrace\.seeds = a \(.*\) cannot be used: 'a' must be host:port/],
     ['millrace.seeds=10.0.0.1:1,localhost:1', /cannot be used: localhost:1 is another node on each machine/],
-    [`${SEEDS}\nmillrace.cluster.secret=`, /^millrace\.cluster\.secret = \*+ \(.*\) must not be empty/],
+    [`${SEEDS}\nmillrace.cluster.secret=`, /^millrace\.cluster\.secret = +\(.*\) must not be empty/],
     [
       `${SEEDS}\nmillrace.join.token=onlyhalf`,
       /^millrace\.join\.token = \*+ \(.*\) must be a token as 'millrace token create'/,

@@ -341,3 +341,9 @@ test("a trust manager stops the start, unless it is one of Java's own", () => {
     }
   }
 });
+
+test('a message shows that a secret is empty', () => {
+  const lines = `${LISTENERS}ssl.keystore.location=/node.jks\nssl.truststore.certificates=\nssl.client.auth=required`;
+  const { errors } = resolveFile(lines);
+  assert.match(errors.join(), /^ssl\.truststore\.certificates = +\(\S+\) is empty/);
+});
