@@ -116,6 +116,21 @@ function entryOfFile(
   return { ...entry, name, text: text.trim().split(/[\r\n]/)[0]!, isSecret: true };
 }
 
+/**
+ * Says what to set in place of a key such as `ssl.keystore.filename` that is ignored, because it has the prefix of a listener
+ * or is no variable. Returns null for other keys.
+ *
+ * @param variable how the variable for this key is spelled; null if the key does not come from one
+ */
+export function adviceForFileKey(name: string, variable: string | null): string | null {
+  const [, prefix = '', base = ''] = /^(listener\.name\..+\.)?(ssl\.\w+\.\w+)$/.exec(name) ?? [];
+  const key = keysOfFiles.get(base);
+  if (key === undefined) return null;
+  const isPath = key.endsWith('.location');
+  const meant = variable?.replace(/[^_]+$/, isPath ? 'LOCATION' : 'PASSWORD') ?? prefix + key;
+  return `set ${meant} to ${isPath ? 'the full path' : 'the password'} instead`;
+}
+
 const SECRETS_OF_IMAGE = '/etc/kafka/secrets';
 
 /** The images of Apache and Confluent take the names of files in `SECRETS_OF_IMAGE`: of stores, and with their passwords. */

@@ -1,7 +1,7 @@
 import { buildNodeConfig, type MachineFacts } from './build_node_config.ts';
 import type { ConfigKey } from './config_key.ts';
 import { addDefaultListeners } from './default_listeners.ts';
-import { ignoredVariables, readEnvironment, withStoresOfImage } from './environment.ts';
+import { adviceForFileKey, ignoredVariables, readEnvironment, withStoresOfImage } from './environment.ts';
 import { HTTP_LISTENER } from './http_config.ts';
 import { addImageDirectory, addImageListeners, asLinesOfFile, checkDefaultFile, imageRootOf } from './image.ts';
 import { jaasFileOf } from './jaas.ts';
@@ -341,8 +341,10 @@ function warnUnknown(entry: ConfigEntry, search: NameSearch, findings: Findings)
   const names = NODE_KEYS.map((key) => key.name);
   const nearest = search(entry.name.slice(prefix.length), names);
   const variable = officialVariable(entry.origin.place);
-  const hint =
-    variable !== null ? `; set ${variable} instead` : configSuggestion(entry.name, nearest && prefix + nearest);
+  const advice =
+    adviceForFileKey(entry.name, entry.origin.kind === 'environment' ? (variable ?? entry.origin.place) : null) ??
+    (variable === null ? null : `set ${variable} instead`);
+  const hint = advice === null ? configSuggestion(entry.name, nearest && prefix + nearest) : `; ${advice}`;
   findings.warnings.push(`${where} is not a config of Millrace or Apache Kafka and is ignored${hint}`);
 }
 

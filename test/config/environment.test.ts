@@ -62,3 +62,21 @@ test('a password is the first line of its file, unless a variable sets an empty 
   deepEqual(keysWith({}), { ...KEYS, password: 'hunter2' });
   deepEqual(keysWith({ KAFKA_SSL_KEYSTORE_PASSWORD: '' }), KEYS);
 });
+
+test('the name of a file is ignored behind the prefix of a listener, and the warning says what to set', () => {
+  const hintFor = (variable: string): string | undefined =>
+    resolveFile(FILE, { environment: { [variable]: 'x' } }).warnings[0]!.split('is ignored; ')[1];
+  deepEqual(
+    [
+      hintFor('KAFKA_LISTENER_NAME_SSL_SSL_TRUSTSTORE_FILENAME'),
+      hintFor('KAFKA_LISTENER_NAME_SASL_SSL_SSL_KEY_CREDENTIALS'),
+      hintFor('KAFKA_CFG_SSL_KEYSTORE_FILENAME'),
+    ],
+    [
+      'set KAFKA_LISTENER_NAME_SSL_SSL_TRUSTSTORE_LOCATION to the full path instead',
+      'set KAFKA_LISTENER_NAME_SASL__SSL_SSL_KEY_PASSWORD to the password instead',
+      'set KAFKA_SSL_KEYSTORE_FILENAME instead',
+    ],
+  );
+  match(resolveFile(`${FILE}\nssl.keystore.filename=x`).warnings[0]!, /set ssl\.keystore\.location to the full path/);
+});
