@@ -74,6 +74,14 @@ function unknownOptions(call: EmbeddingCall, options: object, known: readonly st
   });
 }
 
+/** Throws the error of a failed start again. If a node advises `--data-dir`, the message names the option of the call instead. */
+export function throwForProgram(error: unknown): never {
+  if (!(error instanceof Error) || !error.message.includes(DIRECTORY_ADVICE)) throw error;
+  throw new Error(error.message.replace(DIRECTORY_ADVICE, 'with dataDirectory'));
+}
+
+const DIRECTORY_ADVICE = 'with --data-dir or log.dirs';
+
 export function emitWarning(text: string): void {
   process.emitWarning(text, 'MillraceWarning');
 }

@@ -11,6 +11,7 @@ import {
   emitWarning,
   entriesOf,
   SECURITY_OPTIONS,
+  throwForProgram,
   type BrokerSettings,
   type OptionKinds,
 } from './embedding_options.ts';
@@ -134,7 +135,9 @@ async function startIn(
   for (const warning of resolved.warnings) warn(warning);
   const config = resolved.node;
   if (config === null) throw new Error(resolved.errors.join('; '));
-  const node = await startEmbeddedNode({ config, hasLog: typeof options.log === 'function' }, write);
+  const node = await startEmbeddedNode({ config, hasLog: typeof options.log === 'function' }, write).catch(
+    throwForProgram,
+  );
   let stopping: Promise<void> | null = null;
   const stopAndRelease = async (): Promise<void> => {
     node.stop();

@@ -3,6 +3,7 @@ import {
   emitWarning,
   entriesOf,
   SECURITY_OPTIONS,
+  throwForProgram,
   type BrokerSettings,
   type OptionKinds,
 } from './embedding_options.ts';
@@ -110,7 +111,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
       crashed: ({ id, failure }) => emitWarning(`node ${id} of the cluster has ended by itself: ${failure}`),
     },
     createLocalMachine(),
-  );
+  ).catch(throwForProgram);
   const stop = (): Promise<void> => cluster.stop();
   const brokers = cluster.nodes.map(({ bootstrap }) => bootstrap);
   try {

@@ -88,6 +88,11 @@ test('the advice for a taken port names no option of the command line', async ()
   await assert.rejects(startBroker({ port: broker.port }), /choose another port\. Port 0 selects a free one\.$/);
 });
 
+test('the advice for an unusable directory names the option of the call', async () => {
+  const dataDirectory = join(import.meta.filename, 'data');
+  await assert.rejects(startBroker({ dataDirectory }), /choose another directory with dataDirectory\.$/);
+});
+
 test('misspelled configs and options are reported', async () => {
   const lines: string[] = [];
   const log = (line: string): void => void lines.push(line);

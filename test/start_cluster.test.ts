@@ -239,3 +239,9 @@ test('a directory that log.dirs would split is refused', async () => {
     await rm(parent, { recursive: true });
   }
 });
+
+test('the advice for a directory in use names the option of the call', async () => {
+  await using cluster = await startCluster({ nodes: 1 });
+  const { dataDirectory } = cluster;
+  await rejects(startCluster({ nodes: 1, dataDirectory }), /choose another directory with dataDirectory\.$/);
+});
