@@ -39,7 +39,7 @@ export class ClusterWatch {
     if (metadata.appliedOffset === this.#seenOffset || nowMs < this.#nextLookMs) return;
     this.#seenOffset = metadata.appliedOffset;
     this.#nextLookMs = nowMs + LOOK_INTERVAL_MS;
-    reportLeaderless(metadata.image.topics(), columns, stalls);
+    reportLeaderless(metadata.image, columns, stalls);
     this.#moves.look(metadata.image);
     this.#checkAddresses();
   }

@@ -1,15 +1,16 @@
 import { PartitionTally } from '../../base/partition_tally.ts';
 import type { StallFields, Stalls } from '../../base/stalls.ts';
-import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC, type TopicImage } from '../../metadata/topic_image.ts';
+import type { MetadataImage } from '../../metadata/metadata_image.ts';
+import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../metadata/topic_image.ts';
 import { PartitionState, type PartitionColumns } from '../../shared-memory/partition_columns.ts';
 
 /** Reports the partitions without a leader as one stall, and those of each kind of coordinator as another. */
-export function reportLeaderless(topics: Iterable<TopicImage>, columns: PartitionColumns, stalls: Stalls): void {
+export function reportLeaderless(image: MetadataImage, columns: PartitionColumns, stalls: Stalls): void {
   const ofClients = new Leaderless();
   const ofGroups = new Leaderless();
   const ofTransactions = new Leaderless();
   const state = new PartitionState();
-  for (const { name, slots } of topics) {
+  for (const { name, slots } of image.topics()) {
     for (let partition = 0; partition < slots.length; partition++) {
       const slot = slots[partition]!;
       if (slot < 0 || columns.leaderOf(slot) >= 0 || !columns.read(slot, state)) continue;
@@ -22,7 +23,7 @@ export function reportLeaderless(topics: Iterable<TopicImage>, columns: Partitio
     [ofTransactions, NO_TRANSACTION_COORDINATOR],
   ] as const) {
     if (found.tally.count === 0) stalls.clear(message);
-    else stalls.report(message, message, found.fields);
+    else stalls.report(message, message, found.fieldsIn(image));
   }
 }
 
@@ -37,10 +38,15 @@ class Leaderless {
     for (const id of complete.length > 0 ? complete : replicas) this.#brokers.add(id);
   }
 
-  get fields(): StallFields {
+  /** The message says to start `brokers`, so those that run are named apart. */
+  fieldsIn({ cluster }: MetadataImage): StallFields {
+    const ids = [...this.#brokers].toSorted((one, other) => one - other);
+    const running = ids.filter((id) => cluster.brokers.get(id)?.isFenced === false);
+    const down = ids.filter((id) => !running.includes(id));
     return {
       ...this.tally.fields,
-      brokers: [...this.#brokers].toSorted((one, other) => one - other).join(', '),
+      ...(down.length > 0 && { brokers: down.join(', ') }),
+      ...(running.length > 0 && { alreadyRunning: running.join(', ') }),
     };
   }
 }

@@ -119,6 +119,17 @@ test('partitions of coordinators without a leader are a stall of their own, whic
   );
 });
 
+test('a stall of partitions without a leader names the running brokers apart from those to start', () => {
+  const watched = new Watched();
+  const lasting = (): unknown[] => watched.stalls.lasting.map(({ fields }) => fields);
+  watched.register(1, 'one', 'one');
+  watched.register(2, 'two', 'two', true);
+  watched.addTopic('orders', 'AAAAAAAAAAAAAAAAAAAAIA', { lastKnownElr: [1] });
+  assert.deepEqual(lasting(), [{ partitions: 1, first: 'orders-0', brokers: '2', alreadyRunning: '1' }]);
+  watched.register(2, 'two', 'two');
+  assert.deepEqual(lasting(), [{ partitions: 1, first: 'orders-0', alreadyRunning: '1, 2' }]);
+});
+
 test('a reassignment is a stall while it waits for a broker that is down, or for a throttle that is far too low', () => {
   const watched = new Watched();
   const lasting = (): unknown[] => watched.stalls.lasting.map(({ fields }) => fields);
