@@ -1,6 +1,6 @@
 import { warnOfMissingSeeds } from './control/seeds/joiner/stored_membership.ts';
 import { isEveryAddress } from './config/address.ts';
-import { tlsOfNode } from './config/dynamic_tls.ts';
+import { tlsOfStart } from './config/dynamic_tls.ts';
 import { ControlThread } from './control/control_thread.ts';
 import type { ControlPorts } from './control/control_ports.ts';
 import type { ControlEvents } from './control/control_events.ts';
@@ -195,7 +195,7 @@ function warnOfUnnamedHosts(config: NodeConfig, log: Log): void {
 }
 
 function tlsProblem(config: NodeConfig, network: Network): string | null {
-  for (const tls of [...tlsOfNode(config), ...(config.http.tls === null ? [] : [config.http.tls])]) {
+  for (const tls of tlsOfStart(config)) {
     const problem = network.checkTls(tls);
     if (problem !== null) return `the listener ${tls.listener} cannot use TLS: ${problem}`;
   }

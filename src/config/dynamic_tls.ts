@@ -135,6 +135,11 @@ export function tlsOfNode({ listeners, links }: NodeConfig): ListenerTls[] {
   return all.filter((tls, at) => all.findIndex(({ listener }) => listener === tls.listener) === at);
 }
 
+/** Returns the settings whose stores a start needs: those of `tlsOfNode`, and those of the HTTP side. */
+export function tlsOfStart(config: NodeConfig): ListenerTls[] {
+  return tlsOfNode(config).concat(config.http.tls ?? []);
+}
+
 /** Returns the `ssl.*` configs that apply to a listener, without its prefix. */
 function changesOf(written: ListenerTls, configs: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
   const changes = new Map<string, string>();

@@ -1,6 +1,6 @@
 import { addressText } from '../../config/address.ts';
 import { derivedDefaults } from '../../config/derived_defaults.ts';
-import { tlsOfNode } from '../../config/dynamic_tls.ts';
+import { tlsOfStart } from '../../config/dynamic_tls.ts';
 import { IMAGE_VARIABLE } from '../../config/image.ts';
 import { namesJaasFile } from '../../config/jaas.ts';
 import type { NodeConfig } from '../../config/node_config.ts';
@@ -59,7 +59,7 @@ export function showConfig(
 
 /** These are no errors, because the file may be meant for another machine or user, which has the stores. */
 function warningsOfStores(node: NodeConfig): string[] {
-  return tlsOfNode(node).flatMap((tls) => {
+  return tlsOfStart(node).flatMap((tls) => {
     // With `millrace.secure`, the start writes the stores.
     const problem = tls.isFixed ? null : commandPorts().network.checkTls(tls);
     return problem === null ? [] : `a start here would fail at the listener ${tls.listener}: ${problem}`;

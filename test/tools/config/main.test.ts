@@ -80,6 +80,16 @@ test('config check opens the stores, except those that the start would write', a
   equal((await check('millrace.seeds=127.0.0.1:5', 'millrace.secure=true', secret)).complained, '');
 });
 
+test('config check warns of a key store that only HTTP uses', async () => {
+  const lines = [
+    'millrace.http.tls.enable=true',
+    'listener.name.http.ssl.keystore.type=PEM',
+    `listener.name.http.ssl.keystore.location=${join(directory, 'nothing.pem')}`,
+  ];
+  const { complained } = await run(['config', 'check', fileOf(directory, lines.join('\n'))]);
+  match(complained, /^warning: a start here would fail at the listener HTTP: .*nothing\.pem/);
+});
+
 test('config check reads the JAAS file that KAFKA_OPTS names', async () => {
   const jaas = join(directory, 'jaas.conf');
   writeFileSync(jaas, 'KafkaServer { org.apache.kafka.common.security.plain.PlainLoginModule required user_a="b"; };');
