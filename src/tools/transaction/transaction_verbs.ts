@@ -40,7 +40,9 @@ export function addDescribe(noun: Command, context: CommandContext): void {
 export function addFindHanging(noun: Command, context: CommandContext): void {
   const verb = noun
     .command('find-hanging')
-    .description('find open transactions that no coordinator will end; exit with 1 if there are any')
+    .description(
+      'find open transactions that no coordinator will end; exit with 1 if there are any, or if the search is incomplete',
+    )
     .option('-t, --topic <topic>', 'search only this topic', single(String))
     .option('-p, --partition <numbers>', 'search only these partitions of the topic', numberList)
     .option('--older-than <duration>', 'leave out producers that have written within this time', duration);
