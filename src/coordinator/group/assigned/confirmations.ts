@@ -24,10 +24,15 @@ export class Confirmations {
     return true;
   }
 
+  /** Returns the partitions of `held` that the member is known not to have reported yet. */
+  unconfirmedOf(held: HeldPartitions): HeldPartitions {
+    return this.#unconfirmed.get(held) ?? NO_PARTITIONS;
+  }
+
   /** Notes a report, and returns the partitions that are still unconfirmed. */
   heard(held: HeldPartitions, reported: Reported): HeldPartitions {
     const known = this.#unconfirmed.get(held);
-    if (reported === null || known?.size === 0) return known ?? NO_PARTITIONS;
+    if (reported === null || known?.size === 0) return this.unconfirmedOf(held);
     const open = known ?? held;
     // A report can be far longer than the assignment, so only what they share is copied.
     const listed = new Map(Array.from(open.keys(), (key) => [key, new Set<number>()]));

@@ -191,7 +191,7 @@ export class Members<Member extends AssignedMember, Group extends AssignedGroup<
       epoch,
       target: group.targets.get(memberId) ?? NO_PARTITIONS,
       unconfirmed,
-      dropped: reported === null ? this.confirmations.heard(current.revoked, null) : NO_PARTITIONS,
+      dropped: reported === null ? this.confirmations.unconfirmedOf(current.revoked) : NO_PARTITIONS,
       wants: (key) => this.#rules.wants(group, memberId, key),
       isWithheld: (key) => this.#rules.isWithheld?.(group, memberId, key) ?? false,
       isFree: (key, partition) => group.isFreeFor(memberId, key, partition),
