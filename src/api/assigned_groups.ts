@@ -1,3 +1,4 @@
+/** What the APIs of consumer groups (KIP-848) and streams groups (KIP-1071) check on the receiving shard. */
 import type { ByteReader } from '../base/bytes.ts';
 import type { EncodedCall } from '../calls/call_kind.ts';
 import { codecOf } from '../protocol/codec.ts';
@@ -11,8 +12,6 @@ import { denial } from './denials.ts';
 import type { ApiHandler, ApiHost } from './host.ts';
 import type { Request } from './request.ts';
 import { logTurnedOff } from './unserved.ts';
-
-// What the APIs of consumer groups (KIP-848) and streams groups (KIP-1071) check on the receiving shard.
 
 type GroupProtocol = keyof typeof FEATURE_OF;
 

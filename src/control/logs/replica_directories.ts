@@ -281,7 +281,7 @@ export class ReplicaDirectories {
   /**
    * The message for a process that has none of the registered directories: its disks are not mounted, or it has the
    * node.id of another node. To give up the directories would then be wrong, so that advice is left out while the broker counts
-   * as alive. An only controller gets it at once, because nobody else could fence its former process.
+   * as alive. The active controller gets the advice at once, because nobody else could fence its former process.
    */
   #messageOfConflict({ id, endpoints, isFenced }: BrokerImage, missing: readonly Uuid[]): string {
     const address = endpoints.map(({ host, port }) => `${host}:${port}`).join(', ');

@@ -32,13 +32,13 @@ export const DROPPED_UNCONFIRMED = rejection(
   'The member may still be taking partitions of a topic that it has dropped. It must join again.',
 );
 
-/** Also reports the stall. */
+/** Reports the stall of a used-up budget, and returns the rejection for the member. */
 export function lackOfMemory(account: GroupAccount, groupId: string): Rejection {
   account.rejected(groupId);
   return rejection(ErrorCode.GROUP_MAX_SIZE_REACHED, "Groups have used up the broker's millrace.groups.bytes.max.");
 }
 
-/** Also logs the rejection. */
+/** Logs that a group is full, and returns the rejection for the member. */
 export function fullGroup(
   rejections: RejectionLog,
   group: { readonly id: string; readonly type: AssignedType },
