@@ -225,11 +225,11 @@ export class StreamsGroups {
     return maySee ? null : rejection(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
   }
 
-  #refuseTopology(groupId: string, client: Client, why: Rejection): Rejection {
+  #refuseTopology(groupId: string, client: Client, refusal: Rejection): Rejection {
     this.#options.rejections.rejected(groupId, client, 'a member was refused for its topology', {
-      reason: why.errorMessage,
+      why: refusal.errorMessage,
     });
-    return why;
+    return refusal;
   }
 
   #updateMember({ request, client, group, topology, settings }: Beat): Rejection | null {
@@ -335,7 +335,7 @@ export class StreamsGroups {
       statusDetail = `Internal topics cannot be created: ${someOf(failures.map(([name, why]) => `${name} (${why})`))}.`;
     }
     rejections.rejected(groupId, client, 'a streams group gets no tasks because of its topics', {
-      reason: statusDetail,
+      why: statusDetail,
     });
     return { ...problem, statusDetail };
   }

@@ -255,7 +255,7 @@ describe('the topics of a streams group', () => {
     const statusDetail = 'Internal topics cannot be created: changelog (not allowed).';
     assert.deepEqual(app.join('a').beat().status, [{ statusCode: StatusCode.MISSING_INTERNAL_TOPICS, statusDetail }]);
     assert.deepEqual(
-      warningsOf(app).map(({ fields }) => fields['reason']),
+      warningsOf(app).map(({ fields }) => fields['why']),
       [statusDetail],
     );
   });
