@@ -9,7 +9,7 @@ import type { ObservedNode } from '../observed_node.ts';
 import { OtherLeader, type Send } from './other_leader.ts';
 
 /** The connections over which the HTTP thread asks other leaders. */
-export class BrokerClient {
+export class LeaderConnections {
   readonly #host: HttpHost;
   readonly #node: ObservedNode;
   readonly #links: BrokerLinks;
