@@ -74,7 +74,7 @@ async function checkTcp({ options, address, server, source }: Target): Promise<C
   const why = explain({ failure: 'unreachable', why: code ?? 'ETIMEDOUT' }, '', requestTimeoutMs);
   const otherwise =
     code === 'ECONNREFUSED'
-      ? "start the broker, or check its key listeners and a container's published ports"
+      ? "start the broker, or check listeners in its configuration, and a container's published ports"
       : 'check the firewalls and routes on the way';
   return [failed('tcp', `${server} ${why}`, `Change ${source} if the address is wrong. Otherwise ${otherwise}.`)];
 }
