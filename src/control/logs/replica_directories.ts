@@ -1,6 +1,5 @@
 import { ZERO_UUID, type Uuid } from '../../base/uuid.ts';
 import type { NodeConfig } from '../../config/node_config.ts';
-import { lastInSync, safeReplicas } from '../../controller/election_candidates.ts';
 import { isKafka } from '../../controller/kafka_brokers.ts';
 import { formatDirectoryName } from '../../log/directory_name.ts';
 import {
@@ -19,6 +18,7 @@ import { PartitionState, type PartitionValues } from '../../shared-memory/partit
 import { replicaState, RowSnapshot } from '../../shared-memory/partition_table.ts';
 import type { ThreadMemory } from '../../shared-memory/thread_memory.ts';
 import type { LogDirs } from '../../log-dirs/log_dirs.ts';
+import { refusalOfEmptyLeader, type LostLog } from './empty_leader.ts';
 import type { FoundLogs } from './found_logs.ts';
 import type { TopicConfigs } from './topic_configs.ts';
 
@@ -74,7 +74,7 @@ export class ReplicaDirectories {
    * replacement would overwrite the other replicas. Returns null if a directory has failed: partitions without a log are
    * offline then, because it may contain them. Call this when the metadata is known and before this start registers the node.
    */
-  findRefusal(): string | null {
+  findRefusal(foundLogs: Pick<FoundLogs, 'hasVanished'>): string | null {
     const online = new Set(this.#directories.all.filter(({ failure }) => failure === null).map(({ id }) => id));
     const registered = this.#image.cluster.brokers.get(this.#config.nodeId)?.logDirectories ?? [];
     this.#gone = registered.filter((id) => !online.has(id));
@@ -82,7 +82,8 @@ export class ReplicaDirectories {
     const { lostDirectories } = this.#config.storage;
     const missing = new Set<Uuid>();
     const partitions: string[] = [];
-    const endangered: string[] = [];
+    const lost: LostLog[] = [];
+    const used = this.#usedIds();
     for (const topic of this.#image.topics()) {
       for (const [partition, slot] of topic.slots.entries()) {
         if (!this.#withoutLog.has(slot) || !this.#memory.columns.read(slot, this.#state)) continue;
@@ -90,26 +91,27 @@ export class ReplicaDirectories {
         const unconfirmed = this.#missingFor(this.#state).filter((id) => !lostDirectories.includes(id));
         for (const id of unconfirmed) missing.add(id);
         if (unconfirmed.length > 0) partitions.push(name);
-        if (this.#wouldLeadEmpty(this.#state)) endangered.push(name);
+        // A log can also be missing because the broker has not yet created it.
+        if (foundLogs.hasVanished(name) || !this.#isInKeptDirectory(this.#state, used)) {
+          lost.push({ name, state: { ...this.#state } });
+        }
       }
     }
     if (missing.size > 0) return this.#messageOf([...missing], partitions);
-    return endangered.length === 0 ? null : messageOfEmptyLeader(endangered);
+    if (!mayDestroyRecords(this.#activeController()) || this.#isActiveController) return null;
+    return refusalOfEmptyLeader(this.#config.nodeId, lost, this.#image.cluster.brokers);
   }
 
-  /**
-   * Whether the controller would elect this node's new, empty log, although an unclean election could choose another replica now.
-   * Apache Kafka and older builds wait for the last leader, and do not ask what it still has. An eligible replica that is away
-   * is no protection, because it stops being eligible if it returns from a crash.
-   */
-  #wouldLeadEmpty(state: PartitionValues): boolean {
-    return (
-      mayDestroyRecords(this.#activeController()) &&
-      !this.#isActiveController &&
-      lastInSync(state)[0] === this.#config.nodeId &&
-      this.#othersOnline(state, safeReplicas(state)) === 0 &&
-      this.#othersOnline(state, state.replicas) > 0
-    );
+  /** Whether the directory of a replica is there with other logs. Its id alone proves nothing, because a format can repeat it. */
+  #isInKeptDirectory(state: PartitionValues, used: ReadonlySet<Uuid>): boolean {
+    const recorded = this.#recordedFor(state);
+    return isAssigned(recorded) && !isLost(recorded) ? used.has(recorded) : this.#gone.length === 0 && used.size > 0;
+  }
+
+  /** Returns the ids of the directories that contain logs. */
+  #usedIds(): Set<Uuid> {
+    const { all, placed } = this.#directories;
+    return new Set(placed.values().flatMap((logs) => logs.map(({ directory }) => all[directory]!.id)));
   }
 
   /**
@@ -218,12 +220,8 @@ export class ReplicaDirectories {
   }
 
   /** Returns the number of other in-sync replicas that could be elected. */
-  #othersInSync(state: PartitionValues): number {
-    return this.#othersOnline(state, state.isr);
-  }
-
-  #othersOnline({ replicas, directories }: PartitionValues, among: readonly number[]): number {
-    return among.filter((id) => {
+  #othersInSync({ isr, replicas, directories }: PartitionValues): number {
+    return isr.filter((id) => {
       const broker = this.#image.cluster.brokers.get(id);
       const directory = directories[replicas.indexOf(id)] ?? UNASSIGNED_DIRECTORY;
       return id !== this.#config.nodeId && isActive(broker) && hasOnlineDirectory(broker!, directory);
@@ -257,16 +255,16 @@ export class ReplicaDirectories {
   }
 
   #messageOf(ids: readonly Uuid[], partitions: readonly string[]): string {
-    const { all, placed } = this.#directories;
+    const { all } = this.#directories;
     const { nodeId } = this.#config;
     const registered = this.#image.cluster.brokers.get(nodeId);
     if (registered !== undefined && !all.some(({ id }) => registered.logDirectories.includes(id))) {
       return this.#messageOfConflict(registered, ids);
     }
-    const used = new Set([...placed.values()].flatMap((logs) => logs.map(({ directory }) => directory)));
+    const used = this.#usedIds();
     // A directory that the broker has registered is mounted, even if it has no partitions.
     const empty = all
-      .filter(({ id }, index) => !used.has(index) && registered?.logDirectories.includes(id) !== true)
+      .filter(({ id }) => !used.has(id) && registered?.logDirectories.includes(id) !== true)
       .map(({ path }) => path);
     const advice =
       empty.length === 0
@@ -294,16 +292,6 @@ export class ReplicaDirectories {
       `millrace.lost.directories=${missing.join(',')}: its partitions then start again without records.`
     );
   }
-}
-
-function messageOfEmptyLeader(partitions: readonly string[]): string {
-  return (
-    `This node was the last leader of ${shortened(partitions)}. The active controller is Apache Kafka or an older Millrace, so it ` +
-    `would elect the new, empty log, and the other replicas would lose their records. First upgrade all other nodes if they are ` +
-    `Millrace. With Kafka, start all other brokers. If partitions still have no leader, copy their directories to a safe place. ` +
-    `An unclean election takes the first living replica, so stop the brokers that were out of sync if the quorum can spare them, ` +
-    `and run "millrace cluster elect --unclean". Then repeat this start.`
-  );
 }
 
 function shortened(names: readonly string[]): string {

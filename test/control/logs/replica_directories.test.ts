@@ -170,40 +170,36 @@ test('the metadata has the directories of a new topic before the node starts aga
 function refusalOfEmptyLog(
   controllerIncarnation: string,
   change: Partial<PartitionValues> = {},
-  { isOtherAway = false, controllerId = 1, isConfirmed = true } = {},
+  { controllerId = 1, isConfirmed = true, hasOtherLogs = false, hasVanished = false } = {},
 ): string | null {
   const [lostId, otherId] = [topicId(8), topicId(7)];
   const lastLeader = { leader: -1, isr: [], eligibleLeaderReplicas: [2], lastKnownElr: [2] };
   const state = { replicas: [1, 2], directories: [otherId, lostId], ...lastLeader, ...change };
   const brokers = new Map([
-    [1, { isFenced: isOtherAway, logDirectories: [otherId] }],
+    [1, { isFenced: false, logDirectories: [otherId] }],
     [2, { id: 2, endpoints: [], isFenced: controllerId !== 2, logDirectories: [lostId] }],
   ]);
+  const placed = new Map(hasOtherLogs ? [['other-0', [{ directory: 0 }]]] : []);
   const controllers = new Map([[controllerId, { incarnationId: controllerIncarnation, features: [] }]]);
   return new ReplicaDirectories(
     { nodeId: 2, storage: { lostDirectories: isConfirmed ? [lostId] : [] } } as unknown as NodeConfig,
     { cluster: { brokers, controllers }, topics: () => [{ name: 't', slots: [0] }] } as unknown as MetadataImage,
     { columns: { read: (_slot: number, into: object) => Object.assign(into, state) } } as unknown as ThreadMemory,
-    { all: [{ id: topicId(9), failure: null }] } as unknown as LogDirs,
+    { all: [{ id: topicId(9), failure: null }], placed } as unknown as LogDirs,
     new Set([0]),
     SETTINGS,
     () => controllers.get(controllerId),
-  ).findRefusal();
+  ).findRefusal({ hasVanished: () => hasVanished });
 }
 
-test('a replaced last leader does not start while the controller would prefer its empty log to a living replica', () => {
+test('a last leader that has lost its log does not start under a controller that would elect it', () => {
   const [older, current] = ['dAelGtOjRhKLeF5-HhuOTA', 'dAelGtOjhhKLeF5-HhuOTA'];
-  assert.match(refusalOfEmptyLog(older)!, /^This node was the last leader of t-0\. .* cluster elect --unclean/);
-  assert.notEqual(refusalOfEmptyLog(older, { isr: [2], eligibleLeaderReplicas: [], lastKnownElr: [] }), null);
+  assert.match(refusalOfEmptyLog(older)!, /^This node was the last leader/);
   assert.equal(refusalOfEmptyLog(current), null);
-  assert.equal(refusalOfEmptyLog(older, { leader: 1, isr: [1], eligibleLeaderReplicas: [] }), null);
-  assert.equal(refusalOfEmptyLog(older, { leader: 2, isr: [2, 1], eligibleLeaderReplicas: [] }), null);
-  // Broker 3 stops being eligible if it returns from a crash.
-  assert.notEqual(refusalOfEmptyLog(older, { replicas: [1, 2, 3], eligibleLeaderReplicas: [2, 3] }), null);
-  // The new disk has the id of the lost one, as after a format with the same `--initial-controllers`.
-  assert.notEqual(refusalOfEmptyLog(older, { directories: [topicId(7), topicId(9)] }), null);
-  // If both disks were lost, each broker would wait for the other for ever.
-  assert.equal(refusalOfEmptyLog(older, {}, { isOtherAway: true }), null);
+  const inPresentDirectory = { directories: [topicId(7), topicId(9)] };
+  assert.notEqual(refusalOfEmptyLog(older, inPresentDirectory), null, 'a format has repeated the id');
+  assert.notEqual(refusalOfEmptyLog(older, inPresentDirectory, { hasOtherLogs: true, hasVanished: true }), null);
+  assert.equal(refusalOfEmptyLog(older, inPresentDirectory, { hasOtherLogs: true }), null, 'the log never existed');
 });
 
 test('an only controller that has lost its partitions does not wait for its own upgrade, or to be fenced', () => {
@@ -229,7 +225,7 @@ test('a node that uses the node.id of another one is told so, and not to give up
       SETTINGS,
       () => undefined,
     );
-    return directories.findRefusal()!;
+    return directories.findRefusal({ hasVanished: () => false })!;
   };
   assert.match(refusalWhile(false), /^node\.id=2 belongs to the broker at other:9092/);
   assert.match(refusalWhile(false), /mount its disks/);
