@@ -93,7 +93,8 @@ export class ReplicaDirectories {
         if (unconfirmed.length > 0) partitions.push(name);
         // A log can also be missing because the broker has not yet created it.
         if (foundLogs.hasVanished(name) || !this.#isInKeptDirectory(this.#state, used)) {
-          lost.push({ name, state: { ...this.#state } });
+          const { replicas, isr, eligibleLeaderReplicas, lastKnownElr } = this.#state;
+          lost.push({ name, state: { replicas, isr, eligibleLeaderReplicas, lastKnownElr } });
         }
       }
     }
