@@ -6,34 +6,56 @@ export class Pace {
   readonly #share: () => number;
   /** When the work so far is paid for. */
   #paidMs = -Infinity;
-  #queue: Promise<unknown> = Promise.resolve();
+  /** The turns that wait, the oldest first. */
+  readonly #waiting = new Set<() => void>();
+  /** True while the clock is about to begin the next turn. */
+  #isPlanned = false;
 
   constructor(clock: Clock, share: () => number) {
     this.clock = clock;
     this.#share = share;
   }
 
-  /** Runs `work` when its turn has come, unless the signal is aborted by then. Other events are handled before each turn. */
+  /**
+   * Runs `work` when its turn has come. Other events are handled before each turn. Rejects as soon as the signal is aborted,
+   * because a cancelled search counts against no limit, and must not keep its records in memory while it waits.
+   */
   turn<Result>(signal: AbortSignal, work: () => Result): Promise<Result> {
-    const { clock } = this;
-    const result = this.#queue.then(async () => {
-      const waitMs = this.#paidMs - clock.monotonicMs();
-      await new Promise<void>((resume) => (waitMs > 0 ? clock.schedule(waitMs, resume) : clock.defer(resume)));
+    return new Promise((resolve, reject) => {
       signal.throwIfAborted();
-      const beginMs = clock.monotonicMs();
-      try {
-        return work();
-      } finally {
-        this.charge(Math.min(TURN_MS_MAX, clock.monotonicMs() - beginMs));
-      }
+      const leave = (): void => {
+        this.#waiting.delete(run);
+        reject(signal.reason);
+      };
+      const run = (): void => {
+        signal.removeEventListener('abort', leave);
+        const beginMs = this.clock.monotonicMs();
+        resolve(Promise.try(work));
+        this.charge(Math.min(TURN_MS_MAX, this.clock.monotonicMs() - beginMs));
+      };
+      signal.addEventListener('abort', leave);
+      this.#waiting.add(run);
+      this.#planNext();
     });
-    this.#queue = result.catch(() => {});
-    return result;
   }
 
   /** Counts work that is done outside the turns. */
   charge(workMs: number): void {
     this.#paidMs = Math.max(this.#paidMs, this.clock.monotonicMs() - SAVED_MS_MAX) + workMs / this.#share();
+  }
+
+  #planNext(): void {
+    if (this.#isPlanned || this.#waiting.size === 0) return;
+    this.#isPlanned = true;
+    const begin = (): void => {
+      const [run] = this.#waiting;
+      if (run !== undefined && this.#waiting.delete(run)) run();
+      this.#isPlanned = false;
+      this.#planNext();
+    };
+    const waitMs = this.#paidMs - this.clock.monotonicMs();
+    if (waitMs > 0) this.clock.schedule(waitMs, begin);
+    else this.clock.defer(begin);
   }
 }
 

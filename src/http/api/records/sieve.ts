@@ -80,6 +80,8 @@ export class Sieve {
     const signal = this.#signal;
     const { quota } = this.#user;
     let isThrottled = false;
+    // Connecting takes a turn too. Otherwise searches that are cancelled early could run up any debt for the others.
+    await this.#pace.turn(signal, () => this.#pace.charge(CONNECT_MS));
     using reader = new RecordReader(this.cluster, ranges, {
       ...READER_LIMITS,
       ...following,
@@ -92,7 +94,6 @@ export class Sieve {
         if (throttleMs > Math.max(leftMs, SHORT_THROTTLE_MS)) throw new Throttled(throttleMs);
       },
     });
-    this.#pace.charge(CONNECT_MS);
     for await (const records of reader) {
       const { range } = records;
       for (let hasMore = true; hasMore && range.offset < range.endOffset;) {

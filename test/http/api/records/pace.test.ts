@@ -19,3 +19,19 @@ test('all users together keep to the share, and a cancelled one does no work', a
   await Promise.all(turns);
   deepEqual(begins, [0, 900, 1900]);
 });
+
+test('a cancelled user leaves at once, however long the others still wait', async () => {
+  const clock = new ManualClock();
+  const pace = new Pace(clock, () => 0.1);
+  const events: string[] = [];
+  const cancelled = new AbortController();
+  pace.charge(1000);
+  pace.turn(cancelled.signal, () => events.push('cancelled work')).catch(() => events.push('left'));
+  const other = pace.turn(new AbortController().signal, () => events.push('other work'));
+  cancelled.abort();
+  await setImmediate();
+  deepEqual(events, ['left']);
+  clock.pass(10_000);
+  await other;
+  deepEqual(events, ['left', 'other work']);
+});
