@@ -18,6 +18,7 @@ import { PartitionState, type PartitionValues } from '../../shared-memory/partit
 import { replicaState, RowSnapshot } from '../../shared-memory/partition_table.ts';
 import type { ThreadMemory } from '../../shared-memory/thread_memory.ts';
 import type { LogDirs } from '../../log-dirs/log_dirs.ts';
+import { findOlderDirectories } from '../registration/former_process.ts';
 import { refusalOfEmptyLeader, type LostLog } from './empty_leader.ts';
 import type { FoundLogs } from './found_logs.ts';
 import type { TopicConfigs } from './topic_configs.ts';
@@ -83,7 +84,7 @@ export class ReplicaDirectories {
     const missing = new Set<Uuid>();
     const partitions: string[] = [];
     const lost: LostLog[] = [];
-    const used = this.#usedIds();
+    const kept = this.#keptIds();
     for (const topic of this.#image.topics()) {
       for (const [partition, slot] of topic.slots.entries()) {
         if (!this.#withoutLog.has(slot) || !this.#memory.columns.read(slot, this.#state)) continue;
@@ -92,7 +93,7 @@ export class ReplicaDirectories {
         for (const id of unconfirmed) missing.add(id);
         if (unconfirmed.length > 0) partitions.push(name);
         // A log can also be missing because the broker has not yet created it.
-        if (foundLogs.hasVanished(name) || !this.#isInKeptDirectory(this.#state, used)) {
+        if (foundLogs.hasVanished(name) || !this.#isInKeptDirectory(this.#state, kept)) {
           const { replicas, isr, eligibleLeaderReplicas, lastKnownElr } = this.#state;
           lost.push({ name, state: { replicas, isr, eligibleLeaderReplicas, lastKnownElr } });
         }
@@ -103,10 +104,21 @@ export class ReplicaDirectories {
     return refusalOfEmptyLeader(this.#config.nodeId, lost, this.#image.cluster.brokers);
   }
 
-  /** Whether the directory of a replica is there with other logs. Its id alone proves nothing, because a format can repeat it. */
-  #isInKeptDirectory(state: PartitionValues, used: ReadonlySet<Uuid>): boolean {
+  #isInKeptDirectory(state: PartitionValues, kept: ReadonlySet<Uuid>): boolean {
     const recorded = this.#recordedFor(state);
-    return isAssigned(recorded) && !isLost(recorded) ? used.has(recorded) : this.#gone.length === 0 && used.size > 0;
+    return isAssigned(recorded) && !isLost(recorded) ? kept.has(recorded) : this.#gone.length === 0 && kept.size > 0;
+  }
+
+  /**
+   * Returns the ids of the directories that the former process has left behind. An id alone proves nothing: a format can
+   * repeat it, and an older copy has it too.
+   */
+  #keptIds(): Set<Uuid> {
+    const ids = this.#usedIds();
+    const directories = this.#directories;
+    const older = findOlderDirectories({ nodeId: this.#config.nodeId, image: this.#image, directories });
+    for (const directory of older) ids.delete(directories.all[directory]!.id);
+    return ids;
   }
 
   /** Returns the ids of the directories that contain logs. */

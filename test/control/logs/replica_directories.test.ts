@@ -170,14 +170,14 @@ test('the metadata has the directories of a new topic before the node starts aga
 function refusalOfEmptyLog(
   controllerIncarnation: string,
   change: Partial<PartitionValues> = {},
-  { controllerId = 1, isConfirmed = true, hasOtherLogs = false, hasVanished = false } = {},
+  { controllerId = 1, isConfirmed = true, hasOtherLogs = false, hasVanished = false, cleanBrokerEpoch = 5 } = {},
 ): string | null {
   const [lostId, otherId] = [topicId(8), topicId(7)];
   const lastLeader = { leader: -1, isr: [], eligibleLeaderReplicas: [2], lastKnownElr: [2] };
   const state = { replicas: [1, 2], directories: [otherId, lostId], ...lastLeader, ...change };
   const brokers = new Map([
     [1, { isFenced: false, logDirectories: [otherId] }],
-    [2, { id: 2, endpoints: [], isFenced: controllerId !== 2, logDirectories: [lostId] }],
+    [2, { id: 2, epoch: 5, endpoints: [], isFenced: controllerId !== 2, logDirectories: [lostId] }],
   ]);
   const placed = new Map(hasOtherLogs ? [['other-0', [{ directory: 0 }]]] : []);
   const controllers = new Map([[controllerId, { incarnationId: controllerIncarnation, features: [] }]]);
@@ -185,7 +185,7 @@ function refusalOfEmptyLog(
     { nodeId: 2, storage: { lostDirectories: isConfirmed ? [lostId] : [] } } as unknown as NodeConfig,
     { cluster: { brokers, controllers }, topics: () => [{ name: 't', slots: [0] }] } as unknown as MetadataImage,
     { columns: { read: (_slot: number, into: object) => Object.assign(into, state) } } as unknown as ThreadMemory,
-    { all: [{ id: topicId(9), failure: null }], placed } as unknown as LogDirs,
+    { all: [{ id: topicId(9), failure: null, cleanBrokerEpoch }], placed } as unknown as LogDirs,
     new Set([0]),
     SETTINGS,
     () => controllers.get(controllerId),
@@ -200,6 +200,8 @@ test('a last leader that has lost its log does not start under a controller that
   assert.notEqual(refusalOfEmptyLog(older, inPresentDirectory), null, 'a format has repeated the id');
   assert.notEqual(refusalOfEmptyLog(older, inPresentDirectory, { hasOtherLogs: true, hasVanished: true }), null);
   assert.equal(refusalOfEmptyLog(older, inPresentDirectory, { hasOtherLogs: true }), null, 'the log never existed');
+  const olderCopy = { hasOtherLogs: true, cleanBrokerEpoch: 4 };
+  assert.notEqual(refusalOfEmptyLog(older, inPresentDirectory, olderCopy), null, 'a backup predates the log');
 });
 
 test('an only controller that has lost its partitions does not wait for its own upgrade, or to be fenced', () => {
