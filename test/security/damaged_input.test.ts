@@ -73,7 +73,10 @@ test('no damaged message of SCRAM logs in', () => {
 
 test('a damaged message of OAUTHBEARER throws nothing', () => {
   for (const text of damagedTexts(formatBearerMessage(unsignedJwt({ sub: 'alice', exp: 9 }, kernels), [['a', 'b']]))) {
-    assert.doesNotThrow(() => parseJwt(parseBearerMessage(text)?.token ?? '', kernels), text);
+    assert.doesNotThrow(() => {
+      const message = parseBearerMessage(text);
+      if (typeof message !== 'string') parseJwt(message.token, kernels);
+    }, text);
   }
 });
 

@@ -19,14 +19,22 @@ export function formatBearerMessage(token: string, extensions: readonly (readonl
   return ['n,,', `auth=Bearer ${token}`, ...extensions.map((pair) => pair.join('=')), '', ''].join(SEPARATOR);
 }
 
-/** Returns null if the message is malformed. Extensions are dropped: they are not signed, and nothing here uses them. */
-export function parseBearerMessage(text: string): BearerMessage | null {
-  if (!text.endsWith(SEPARATOR + SEPARATOR)) return null;
+/**
+ * Returns the message, or why it is malformed. The reason goes to the log and to the client, so it quotes nothing.
+ * Extensions are dropped: they are not signed, and nothing here uses them.
+ */
+export function parseBearerMessage(text: string): BearerMessage | string {
+  if (!text.endsWith(SEPARATOR + SEPARATOR)) return 'it does not end with two separators';
   const [first = '', ...pairs] = text.slice(0, -2).split(SEPARATOR);
   const header = /^n,(?:a=([^,]+))?,$/.exec(first);
-  if (header === null || !pairs.every((pair) => /^[A-Za-z]+=[ -~\t\r\n]+$/.test(pair))) return null;
-  const [auth = '', ...others] = pairs.filter((pair) => pair.startsWith('auth='));
-  const token = /^auth=bearer +(\S+)$/i.exec(auth)?.[1];
-  if (token === undefined || others.length > 0 || !isBearerToken(token)) return null;
+  if (header === null) return 'its header is not that of RFC 7628';
+  const isAuth = (pair: string): boolean => pair.startsWith('auth=');
+  if (!pairs.every((pair) => isAuth(pair) || /^[A-Za-z]+=[ -~\t\r\n]+$/.test(pair))) {
+    return 'each extension needs a name of only letters, and a value in ASCII that is not empty';
+  }
+  const [auth = '', ...others] = pairs.filter(isAuth);
+  const token = /^auth=bearer +(.*)$/is.exec(auth)?.[1];
+  if (token === undefined || others.length > 0) return 'it must have exactly one bearer token';
+  if (!isBearerToken(token)) return 'give the client only the token, without Bearer, quotes, spaces or a line break';
   return { token, authorizationId: header[1] === undefined ? null : unescapeName(header[1]) };
 }

@@ -33,7 +33,7 @@ export class OAuthServerExchange implements ServerExchange {
     const { kernels } = this.#ports;
     if (bytes.length > MESSAGE_BYTES_MAX) return done(failure(null, 'the OAUTHBEARER message is longer than 128 KiB'));
     const message = parseBearerMessage(kernels.decodeText(bytes, 0, bytes.length));
-    if (message === null) return done(failure(null, 'the OAUTHBEARER message is malformed'));
+    if (typeof message === 'string') return done(failure(null, `the OAUTHBEARER message is malformed: ${message}`));
     const jwt = parseJwt(message.token, kernels);
     if (jwt === null) return done(this.#refuse(null, 'the token is no JSON Web Token'));
     this.check(message, jwt, done);

@@ -1,4 +1,4 @@
-import { deepEqual, equal } from 'node:assert/strict';
+import { deepEqual, equal, match } from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseBearerMessage } from '../../../../src/security/sasl/oauth/bearer_message.ts';
 
@@ -15,6 +15,16 @@ test('a message has a header, one token, any extensions, and two separators at i
     'n,,|auth=Basic abc||',
     'n,,|host=h||',
   ]) {
-    equal(parse(malformed), null, malformed);
+    equal(typeof parse(malformed), 'string', malformed);
+  }
+});
+
+test('the reason tells a badly copied token from a bad extension, and quotes neither', () => {
+  const reason = (text: string): string => JSON.stringify(parse(text));
+  for (const token of ['secret\n', 'secret ', 'Bearer secret', '"secret"', '\ufeffsecret', '']) {
+    match(reason(`n,,|auth=Bearer ${token}||`), /^(?!.*secret).*only the token/, token);
+  }
+  for (const extension of ['trace-id=secret', 'k8s=secret', 'secret=', 'name=secreté']) {
+    match(reason(`n,,|auth=Bearer a.b.c|${extension}||`), /^(?!.*secret).*each extension/, extension);
   }
 });

@@ -89,7 +89,7 @@ test('forged, expired and confused tokens are refused', async () => {
     [`${header}.${encodePart([])}.${signature}`, /no JSON Web Token/],
     [key.token({}, { crit: ['b64'], b64: false }), /no JSON Web Token/],
     ['opaque', /no JSON Web Token/],
-    ['two words', /malformed/],
+    ['two words', /malformed: give the client only the token/],
     ['a'.repeat(200_000), /longer/],
   ];
   for (const [token, why] of cases) assert.match(await outcome(begin, token), why, token.slice(0, 300));
