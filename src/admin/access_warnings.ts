@@ -65,6 +65,8 @@ function spellingWarnings(principal: string): string[] {
     warnings.push(`"${principal}" matches no user; put User: in front of it`);
   } else if (/^[^=]*[,;]|[,;]\s*User:|[^\\];/.test(principal)) {
     warnings.push(`"${principal}" counts as one name; each user needs its own ACL`);
+  } else if (principal.startsWith('User:subject=')) {
+    warnings.push(`"${principal}" matches no certificate; leave out subject=, which OpenSSL prints before the name`);
   } else if (/[^\\], +[A-Z]+ ?=|^User:[A-Z]+ =/.test(principal)) {
     warnings.push(`"${principal}" matches no certificate, because of the spaces around , or =; ${SUBJECT_ADVICE}`);
   } else if (LOGGED_COMMA.test(principal)) {
@@ -119,7 +121,7 @@ const OPERATIONS_OF: Readonly<Record<Acl['resourceType'], readonly Acl['operatio
   user: ['create-tokens', 'describe-tokens'],
 };
 
-const SUBJECT_ADVICE = "write the subject as 'openssl x509 -noout -subject -nameopt RFC2253 -in FILE' prints it";
+const SUBJECT_ADVICE = "write what 'openssl x509 -noout -subject -nameopt RFC2253 -in FILE' prints after subject=";
 const OUTER_SPACE = /^(?:User:)?\s|\s$/;
 const QUOTE_OR_VARIABLE = /^(?:User:)?["'‘“„$]|\$[{(A-Z]/;
 /** A subject as OpenSSL or Windows prints it. Java spells these attributes otherwise. */

@@ -51,6 +51,8 @@ export function readAuthorizer(values: ConfigValues, findings: Findings): Author
   } else if (superUsers.some((user) => /[^\\], +[A-Z]+ ?=/.test(user))) {
     const remark = 'has a space after a comma, which the subject of a certificate never has; write CN=a,O=b';
     findings.warn(values, 'super.users', remark);
+  } else if (superUsers.some((user) => user.startsWith('User:subject='))) {
+    findings.warn(values, 'super.users', 'has subject=, which OpenSSL prints before the name; leave it out');
   }
   const early = values.listOrNull('early.start.listeners') ?? values.list('controller.listener.names');
   return {

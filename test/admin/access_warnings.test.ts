@@ -93,6 +93,13 @@ test('warns of the order in which OpenSSL prints a subject', () => {
   }
 });
 
+test('warns of the label that OpenSSL prints before a subject', () => {
+  for (const principal of ['User:subject=CN=a,O=b', 'User:subject= CN=a', 'User:subject=/O=b/CN=a']) {
+    match(warningsWith({ principal }).join(), /matches no certificate; leave out subject=/);
+  }
+  deepEqual(warningsWith({ principal: 'User:CN=subject=a' }), []);
+});
+
 test('warns of attributes that Java spells otherwise, but not of a zone with a dash', () => {
   for (const principal of ['User:E=a@b.c,CN=a', 'User:CN=a,S=WA', 'User:SN=a,O=b', 'User:CN=a,postalCode=1']) {
     match(warningsWith({ principal }).join(), /no certificate/);

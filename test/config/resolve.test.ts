@@ -188,11 +188,12 @@ test('a reference that is not replaced causes a warning, which shows nothing of 
   ]);
 });
 
-test('a super user that is spelled as keytool prints it causes a warning', () => {
+test('a super user that is spelled as keytool or OpenSSL prints it causes a warning', () => {
   const warningsOf = (user: string): string =>
     resolveFile(`authorizer.class.name=${STANDARD_AUTHORIZER}\nsuper.users=User:${user}`).warnings.join();
   match(warningsOf('CN=a, O=b'), /has a space after a comma/);
   equal(warningsOf('CN=a,O=b').includes('has a space'), false);
+  match(warningsOf('subject=CN=a,O=b'), /has subject=, which OpenSSL prints/);
 });
 
 test('repeated keys and keys without effect cause one warning each', () => {
