@@ -68,7 +68,7 @@ export function resolveListeners(
   };
   const listeners = inOrderOfControllers(bound, controllers).map((endpoint) => ({
     name: endpoint.name,
-    securityProtocol: protocolOf(values, endpoint.name, protocols, findings),
+    securityProtocol: protocolOf(values, endpoint.name, bound, protocols, findings),
     tls: readListenerTls(values, endpoint.name, protocols.get(endpoint.name) ?? 'PLAINTEXT', 'server', findings),
     sasl: sasl.ofListener(endpoint.name, protocols.get(endpoint.name) ?? 'PLAINTEXT', endpoint.host),
     host: endpoint.host,
@@ -82,7 +82,7 @@ export function resolveListeners(
   warnOfOpenListeners(values, listeners, findings);
   // A broker connects to these listeners of other nodes.
   for (const name of roles.includes('controller') ? [] : controllers) {
-    if (!bound.some((endpoint) => endpoint.name === name)) protocolOf(values, name, protocols, findings);
+    if (!bound.some((endpoint) => endpoint.name === name)) protocolOf(values, name, bound, protocols, findings);
   }
   const interBrokerListener = findInterBrokerListener(values, listeners, protocols, roles, findings);
   const known = { listeners, protocols, controllerListener: controllers[0] ?? '', interBrokerListener };
@@ -160,6 +160,7 @@ function readProtocolMap(
 function protocolOf(
   values: ConfigValues,
   name: string,
+  bound: readonly Endpoint[],
   protocols: ReadonlyMap<string, SecurityProtocol>,
   findings: Findings,
 ): SecurityProtocol {
@@ -168,11 +169,23 @@ function protocolOf(
     findings.error(
       values,
       'listener.security.protocol.map',
-      `has no security protocol for the listener ${name}; add ${name}:PLAINTEXT`,
+      `has no security protocol for the listener ${name}; add ${name}:${advisedProtocol(name, bound, protocols)}`,
     );
     return 'PLAINTEXT';
   }
   return protocol;
+}
+
+/** Returns the protocol after which a listener is named, or else that of a secured one, so that the advice opens no node. */
+function advisedProtocol(
+  name: string,
+  bound: readonly Endpoint[],
+  protocols: ReadonlyMap<string, SecurityProtocol>,
+): SecurityProtocol {
+  const meantBy = (listener: string): SecurityProtocol | undefined =>
+    protocols.get(listener) ?? securityProtocols.find((protocol) => protocol === listener);
+  const others = bound.map((endpoint) => meantBy(endpoint.name) ?? 'PLAINTEXT');
+  return meantBy(name) ?? others.find((protocol) => protocol !== 'PLAINTEXT') ?? 'PLAINTEXT';
 }
 
 /** Two listeners may share a port only as a pair of an IPv4 and an IPv6 address (KIP-797). */

@@ -188,6 +188,13 @@ test('security protocols that cannot be served are errors, and never replaced by
   match(errors('listener.security.protocol.map=PLAINTEXT:PLAIN'), /but contains 'PLAINTEXT:PLAIN'/);
 });
 
+test('the advice for a listener without a protocol does not open a secured node', () => {
+  const both = 'listeners=SSL://:1,OTHER://:2\ninter.broker.listener.name=SSL';
+  match(errors(both), /for the listener OTHER; add OTHER:SSL\b/);
+  match(errors(`${both}\nlistener.security.protocol.map=OTHER:SASL_SSL`), /for the listener SSL; add SSL:SSL\b/);
+  match(errors(`${both}\nlistener.security.protocol.map=SSL:SASL_SSL`), /for the listener OTHER; add OTHER:SASL_SSL/);
+});
+
 test('a listener can have its own connection limits', () => {
   const { listeners } = resolveNode(
     'listener.name.plaintext.max.connections=7\nlistener.name.PLAINTEXT.max.connection.creation.rate=3',
