@@ -99,6 +99,16 @@ export class HttpThread {
         } else announce();
         this.#start();
       },
+      // The exit that follows these two ends the shards and their mailboxes, so a late start of the thread would fail.
+      searching: (endSearch) =>
+        events.searching?.(() => {
+          this.end();
+          endSearch();
+        }),
+      failed: (message, exitCode) => {
+        this.end();
+        events.failed(message, exitCode);
+      },
       stopped: () => {
         this.end();
         events.stopped();

@@ -55,6 +55,26 @@ test('a node whose default port is taken says so, and is ready without HTTP', op
   match(lines.join(), /WARN .* runs without metrics and health .*another process uses this port/);
 });
 
+test('the thread does not start after the node has failed, or has ended its search for a cluster', options, (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const config = resolveNode('millrace.http.listener=127.0.0.1:0');
+  const log = createLog({ format: 'human', thread: 'control', colour: false, write: () => {} });
+  const told: string[] = [];
+  const endings: [string, (events: ControlEvents) => void][] = [
+    ['refused', (events) => events.failed('refused', 1)],
+    ['search ended', (events) => events.searching!(() => told.push('search ended'))],
+  ];
+  for (const [expected, end] of endings) {
+    const given: Partial<ControlEvents> = { failed: (why) => told.push(why), searching: (endSearch) => endSearch() };
+    const thread = new HttpThread(config, log, given as ControlEvents, null);
+    t.after(() => thread.end());
+    // No worker can get a function, so an attempt to start one fails at once, as it does during the exit.
+    end(thread.schedule(config, (() => {}) as never));
+    t.mock.timers.runAll();
+    deepEqual(told.splice(0), [expected]);
+  }
+});
+
 test(
   'records and probes get through while clients of HTTP misbehave, and the stop is clean (I18)',
   options,
