@@ -189,6 +189,7 @@ test('a value that covers all named topics or partitions cannot be given once fo
     'topic records-delete': ['before-offset', 'before-time'],
     'topic create': ['partitions', 'replication-factor'],
     'group reset': ['to-offset', 'to-time', 'shift-by', 'to-group'],
+    'transaction abort': ['start-offset'],
     consume: ['offset', 'from', 'last', 'until', 'until-offset', 'group'],
     produce: ['key', 'partition', 'timestamp'],
   };

@@ -83,7 +83,7 @@ export function addAbort(noun: Command, context: CommandContext): void {
     .option(
       '--start-offset <offset>',
       'its first offset, as find-hanging shows it',
-      wholeNumber(0, Number.MAX_SAFE_INTEGER),
+      single(wholeNumber(0, Number.MAX_SAFE_INTEGER)),
     );
   addClientOptions(addYesOption(verb)).action(
     (id: string | undefined, options: ParsedClientOptions & Partial<TransactionStart>) =>
