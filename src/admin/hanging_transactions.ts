@@ -19,8 +19,8 @@ import {
   type PartitionState,
 } from './partitions.ts';
 import { settled } from './settling.ts';
-import type { MissingNode, Page } from './shapes/common.ts';
-import type { HangingTransaction, Transaction, TransactionStart } from './shapes/transactions.ts';
+import type { MissingNode } from './shapes/common.ts';
+import type { HangingPage, HangingTransaction, Transaction, TransactionStart } from './shapes/transactions.ts';
 import { checkLoaded, describeListed, mayDescribeAllIds, reportedIds } from './transactions.ts';
 
 interface HangingSearch {
@@ -30,15 +30,17 @@ interface HangingSearch {
   readonly among?: readonly string[] | undefined;
   /** Leaves out the producers that have written since. */
   readonly olderThanMs?: number | undefined;
-  /** Without `topic`: hears of each topic that the user may not read, at least once. Such a topic then does not fail the search. */
-  readonly onUnreadable?: (topic: string) => void;
 }
 
-/** Finds transactions that are open in a partition, but unknown to the coordinators (KIP-664). */
+/**
+ * Finds transactions that are open in a partition, but unknown to the coordinators (KIP-664). Leaves out the topics that the
+ * user may not read, and names them. A search of one `topic` rejects instead.
+ */
 export async function findHanging(
   cluster: ClusterClient,
-  { topic, partitions, among, olderThanMs = 0, onUnreadable }: HangingSearch,
-): Promise<Page<HangingTransaction>> {
+  { topic, partitions, among, olderThanMs = 0 }: HangingSearch,
+): Promise<HangingPage> {
+  const unreadable = new Set<string>();
   const search = async (): ReturnType<typeof openIn> => {
     const searched =
       topic === undefined
@@ -48,7 +50,7 @@ export async function findHanging(
     return openIn(
       cluster,
       searched.filter((one) => one.topic !== TRANSACTION_LOG),
-      topic === undefined ? onUnreadable : undefined,
+      topic === undefined ? unreadable : undefined,
     );
   };
   const { open, missing } = await settled(cluster, search, ({ isEarly }) => isEarly);
@@ -67,7 +69,8 @@ export async function findHanging(
   const items = again.open
     .filter((one) => suspects.has(startKey(one)))
     .sort((one, other) => comparePartitions(one, other) || one.startOffset - other.startOffset);
-  return { items, total: items.length, missing: distinctNodes(missing, again.missing) };
+  const unreadableTopics = [...unreadable].sort();
+  return { items, total: items.length, missing: distinctNodes(missing, again.missing), unreadableTopics };
 }
 
 /** Returns the transaction that starts at an offset. Rejects unless it hangs. */
@@ -123,11 +126,15 @@ export async function abortHanging(cluster: ClusterClient, start: TransactionSta
   return hanging;
 }
 
-/** Returns the open transactions. `isEarly` is true if a broker in `missing` has answered that it does not lead. */
+/**
+ * Returns the open transactions. `isEarly` is true if a broker in `missing` has answered that it does not lead.
+ *
+ * @param unreadable collects the topics that the user may not read. Without it, such a topic fails the search.
+ */
 async function openIn(
   cluster: ClusterClient,
   partitions: readonly PartitionState[],
-  onUnreadable?: HangingSearch['onUnreadable'],
+  unreadable?: Set<string>,
 ): Promise<{ open: HangingTransaction[]; missing: MissingNode[]; isEarly: boolean }> {
   const led = Map.groupBy(partitions, ({ leader }) => leader);
   const open: HangingTransaction[] = [];
@@ -144,8 +151,8 @@ async function openIn(
         for (const { name: topic, partitions: answers } of response.topics) {
           // A topic may have been deleted meanwhile.
           for (const answer of answers.filter(({ errorCode }) => errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)) {
-            if (onUnreadable !== undefined && answer.errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) {
-              onUnreadable(topic);
+            if (unreadable !== undefined && answer.errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) {
+              unreadable.add(topic);
               continue;
             }
             isEarly ||= answer.errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER;

@@ -168,10 +168,10 @@ test("the search needs no right to read the coordinators' log", async () => {
   const partitions = [{ partitionIndex: 0, errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED }];
   const name = '__transaction_state';
   const cluster = Object.assign(clusterOf(1), { ask: () => ({ topics: [{ name, partitions }] }) });
-  deepEqual(await findHanging(cluster, { among: [name] }), { items: [], total: 0, missing: [] });
+  deepEqual(await findHanging(cluster, { among: [name] }), { items: [], total: 0, missing: [], unreadableTopics: [] });
 });
 
-test('a search can go on after a topic that the user may not read, unless it is for that topic', async () => {
+test('a search goes on after a topic that the user may not read, unless it is for that topic', async () => {
   const denied = { name: 'u', partitions: [{ partitionIndex: 0, errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED }] };
   const withDenial = (): ClusterClient => {
     const cluster = clusterOf(1, [5, 5], ErrorCode.TRANSACTIONAL_ID_NOT_FOUND);
@@ -186,13 +186,9 @@ test('a search can go on after a topic that the user may not read, unless it is 
       },
     });
   };
-  const unreadable: string[] = [];
-  const onUnreadable = (topic: string): void => void unreadable.push(topic);
-  const { items } = await findHanging(withDenial(), { among: ['t'], onUnreadable });
-  deepEqual([items.map(({ topic }) => topic), unreadable], [['t'], ['u']]);
-  for (const search of [{ among: ['t'] }, { topic: 't', onUnreadable }]) {
-    await rejects(findHanging(withDenial(), search), /u-0: This needs the permission Read/);
-  }
+  const { items, unreadableTopics } = await findHanging(withDenial(), { among: ['t'] });
+  deepEqual([items.map(({ topic }) => topic), unreadableTopics], [['t'], ['u']]);
+  await rejects(findHanging(withDenial(), { topic: 't' }), /u-0: This needs the permission Read/);
 });
 
 test('a transaction hangs if its coordinator is in another one of the same producer', async () => {

@@ -53,10 +53,7 @@ export function addFindHanging(noun: Command, context: CommandContext): void {
         if (partitions !== undefined && topic === undefined) {
           throw new AdminError('invalid', '--partition needs --topic');
         }
-        const unreadable = new Set<string>();
-        const onUnreadable = (name: string): void => void unreadable.add(name);
-        const found = await findHanging(cluster, { topic, partitions, olderThanMs, onUnreadable });
-        const facts = { ...found, unreadableTopics: [...unreadable].sort() };
+        const facts = await findHanging(cluster, { topic, partitions, olderThanMs });
         const warnings = [...partial(facts.missing).warnings, ...unreadableWarnings(facts.unreadableTopics)];
         const scope = topic === undefined ? ' in the topics that you may describe' : '';
         const none = warnings.length === 0 ? `Found no hanging transaction${scope}.` : '';

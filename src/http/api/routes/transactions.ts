@@ -73,11 +73,8 @@ export const transactionRoutes = (host: ApiHost): ApiRoute[] => [
     output: hangingPage,
     async respond({ input, user }) {
       const among = input.topic === undefined ? await unstableTopics(host, user) : undefined;
-      const unreadable = new Set<string>();
-      const onUnreadable = (name: string): void => void unreadable.add(name);
-      const { items, missing } = await findHanging(user.cluster, { ...input, among, onUnreadable });
-      const page = paged(items, input, partitionName, missing, comparePartitions);
-      return { ...page, unreadableTopics: [...unreadable].sort() };
+      const { items, missing, unreadableTopics } = await findHanging(user.cluster, { ...input, among });
+      return { ...paged(items, input, partitionName, missing, comparePartitions), unreadableTopics };
     },
   }),
   route({
