@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { orFailure } from '../../admin/admin_error.ts';
+import { beforeChange, orFailure } from '../../admin/admin_error.ts';
 import type { ClusterClient } from '../../admin/cluster_client.ts';
 import { electLeaders, planElection } from '../../admin/elections.ts';
 import {
@@ -36,7 +36,7 @@ export async function elect(
   { confirm }: Pick<Session, 'confirm'>,
   election: Election,
 ): Promise<Report> {
-  const partitions = await planElection(cluster, election);
+  const partitions = await beforeChange(planElection(cluster, election), 'Alter on the cluster');
   const text = listing(partitions, COLUMNS, 'No partition needs an election, of those that you may describe.');
   // The text for an empty list says this itself.
   const isPartial =

@@ -214,6 +214,7 @@ describe('ACLs, users and quotas', { timeout: 2 * hangLimitMs }, () => {
       ['topic partitions secret --count 2', 'Alter on the topic'],
       ['topic alter secret --replication-factor 1', 'Alter on the cluster'],
       ['cluster rebalance', 'Alter on the cluster'],
+      ['cluster elect -t secret', 'Alter on the cluster'],
       ['transaction abort other', 'Write on the transactional id'],
       ['user delete bob', 'Alter on the cluster'],
       ['acl delete --principal bob', 'Alter on the cluster'],
