@@ -80,28 +80,38 @@ export class ReplicaDirectories {
     const registered = this.#image.cluster.brokers.get(this.#config.nodeId)?.logDirectories ?? [];
     this.#gone = registered.filter((id) => !online.has(id));
     if (this.#withoutLog.size === 0 || this.#hasFailed) return null;
-    const { lostDirectories } = this.#config.storage;
     const missing = new Set<Uuid>();
     const partitions: string[] = [];
-    const lost: LostLog[] = [];
-    const kept = this.#keptIds();
-    for (const topic of this.#image.topics()) {
-      for (const [partition, slot] of topic.slots.entries()) {
-        if (!this.#withoutLog.has(slot) || !this.#memory.columns.read(slot, this.#state)) continue;
-        const name = formatDirectoryName(topic.name, partition);
-        const unconfirmed = this.#missingFor(this.#state).filter((id) => !lostDirectories.includes(id));
-        for (const id of unconfirmed) missing.add(id);
-        if (unconfirmed.length > 0) partitions.push(name);
-        // A log can also be missing because the broker has not yet created it.
-        if (foundLogs.hasVanished(name) || !this.#isInKeptDirectory(this.#state, kept)) {
-          const { replicas, isr, eligibleLeaderReplicas, lastKnownElr } = this.#state;
-          lost.push({ name, state: { replicas, isr, eligibleLeaderReplicas, lastKnownElr } });
-        }
-      }
+    for (const [name, state] of this.#partitionsWithoutLog()) {
+      const candidates = this.#missingFor(state);
+      for (const id of candidates) missing.add(id);
+      if (candidates.length > 0) partitions.push(name);
     }
     if (missing.size > 0) return this.#messageOf([...missing], partitions);
     if (!mayDestroyRecords(this.#activeController()) || this.#isActiveController) return null;
-    return refusalOfEmptyLeader(this.#config.nodeId, lost, this.#image.cluster.brokers);
+    return refusalOfEmptyLeader(this.#config.nodeId, this.#lostLogs(foundLogs), this.#image.cluster.brokers);
+  }
+
+  /** Yields their names and states. The state object is reused. */
+  *#partitionsWithoutLog(): Iterable<[string, PartitionValues]> {
+    for (const topic of this.#image.topics()) {
+      for (const [partition, slot] of topic.slots.entries()) {
+        if (!this.#withoutLog.has(slot) || !this.#memory.columns.read(slot, this.#state)) continue;
+        yield [formatDirectoryName(topic.name, partition), this.#state];
+      }
+    }
+  }
+
+  /** Leaves out the logs that are missing only because the broker has not yet created them. */
+  #lostLogs(foundLogs: Pick<FoundLogs, 'hasVanished'>): LostLog[] {
+    const kept = this.#keptIds();
+    const lost: LostLog[] = [];
+    for (const [name, state] of this.#partitionsWithoutLog()) {
+      if (!foundLogs.hasVanished(name) && this.#isInKeptDirectory(state, kept)) continue;
+      const { replicas, isr, eligibleLeaderReplicas, lastKnownElr } = state;
+      lost.push({ name, state: { replicas, isr, eligibleLeaderReplicas, lastKnownElr } });
+    }
+    return lost;
   }
 
   #isInKeptDirectory(state: PartitionValues, kept: ReadonlySet<Uuid>): boolean {
@@ -259,12 +269,13 @@ export class ReplicaDirectories {
     return directories[replicas.indexOf(this.#config.nodeId)] ?? UNASSIGNED_DIRECTORY;
   }
 
-  /** Returns the missing directories that may contain a partition. */
+  /** Returns the missing directories that may contain a partition, except those that the administrator has given up. */
   #missingFor(state: PartitionValues): readonly Uuid[] {
     const recorded = this.#recordedFor(state);
     const isThere = this.#directories.all.some(({ id }) => id === recorded);
     const isKnown = isAssigned(recorded) && !isLost(recorded);
-    return !isKnown ? this.#gone : isThere ? [] : [recorded];
+    const candidates = !isKnown ? this.#gone : isThere ? [] : [recorded];
+    return candidates.filter((id) => !this.#config.storage.lostDirectories.includes(id));
   }
 
   #messageOf(ids: readonly Uuid[], partitions: readonly string[]): string {
