@@ -176,7 +176,7 @@ function protocolOf(
   return protocol;
 }
 
-/** Returns the protocol after which a listener is named, or else that of a secured one, so that the advice opens no node. */
+/** Advises the protocol in the listener's name, or else that of a secured listener. PLAINTEXT could leave a secured node open. */
 function advisedProtocol(
   name: string,
   bound: readonly Endpoint[],

@@ -78,7 +78,7 @@ function withoutLoneBackslashes(text: string): string {
   let isContinued = false;
   return text.replace(/([^\r\n]*)(\r\n?|\n|$)/g, (whole, line: string, end: string) => {
     if (!isContinued && /^[ \t\f]*[#!]/.test(line)) return whole;
-    // The space keeps a CR before the line and an LF behind it two line breaks.
+    // Without the space, a CR before this line and an LF after it would join into one line break.
     if (!isContinued && /^[ \t\f]*\\$/.test(line)) return ` ${end}`;
     let backslashes = 0;
     while (line.at(-1 - backslashes) === '\\') backslashes++;

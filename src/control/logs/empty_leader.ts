@@ -15,7 +15,7 @@ export interface LostLog {
 /**
  * Returns why the broker must not register under such a controller, or null.
  *
- * Other replicas are no protection, even if they look alive or eligible: they may have crashed, and lose that state when they return.
+ * Other replicas do not prevent that election, even if they look alive. If they have crashed, they leave the ISR and ELR on their return.
  */
 export function refusalOfEmptyLeader(
   nodeId: number,
