@@ -469,3 +469,19 @@ test('reports an unknown codec as malformed', () => {
     assert.ok(native.decompress(codec, new Uint8Array(5), 0, 5, generous) instanceof CodecFailure);
   }
 });
+
+for (const [name, codec] of [CODECS[0]!, CODECS[3]!]) {
+  test(`${name}: frees the pieces of a large batch without the garbage collector`, async () => {
+    const plain = Buffer.alloc(16 << 20, 'abcdefg');
+    const pieces: Uint8Array[] = [];
+    let checksum = 0;
+    const failure = await inPieces(codec, native.compress(codec, plain, 0, plain.length, 1), generous, (piece) => {
+      checksum = crc32(piece, checksum);
+      pieces.push(piece);
+      return true;
+    });
+    assert.deepEqual([failure, checksum], [null, crc32(plain)]);
+    const keptBytes = pieces.reduce((sum, { length }) => sum + length, 0);
+    assert.ok(keptBytes < 1 << 20, `${keptBytes} bytes are still allocated`);
+  });
+}

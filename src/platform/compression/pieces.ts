@@ -86,9 +86,18 @@ export class StreamPieces {
         if (step.done === true) return true;
         if ((this.length += step.value.length) > this.#bytesMax) return tooLarge(this.#bytesMax);
         if (!(await this.#take(step.value))) return false;
+        free(step.value);
       }
     } finally {
       stream.destroy();
     }
   }
+}
+
+/**
+ * Frees a piece that has its memory to itself. A stream allocates each piece anew, and the garbage collector would let
+ * tens of MiB of them pile up in each thread.
+ */
+function free({ buffer, length }: Buffer): void {
+  if (length >= PIECE_BYTES && length === buffer.byteLength) (buffer as ArrayBuffer).transfer(0);
 }
