@@ -1,7 +1,9 @@
 import type { Command } from 'commander';
-import { beforeChange, orFailure } from '../../admin/admin_error.ts';
+import { AdminError, beforeChange, orFailure } from '../../admin/admin_error.ts';
 import type { ClusterClient } from '../../admin/cluster_client.ts';
+import { electionRisks } from '../../admin/election_risks.ts';
 import { electLeaders, planElection } from '../../admin/elections.ts';
+import { replicaSizes, type ReplicaSizes } from '../../admin/log_dirs.ts';
 import {
   checkSameTopics,
   existingTopics,
@@ -10,9 +12,11 @@ import {
   type PartitionState,
 } from '../../admin/partitions.ts';
 import type { Election } from '../../admin/shapes/reassignments.ts';
+import { bytesText } from '../../base/figures.ts';
 import { single, wholeNumber } from '../common/argument_parsers.ts';
 import { addClientOptions, type ParsedClientOptions } from '../common/client_arguments.ts';
 import { addYesOption, withCluster, type Report, type Session } from '../common/cluster_command.ts';
+import { warningText } from '../common/command_result.ts';
 import type { CommandContext } from '../common/entry.ts';
 import { listing, type Column } from '../common/listing.ts';
 import { errorsOf, outcomesReport } from '../common/move_command.ts';
@@ -37,7 +41,10 @@ export async function elect(
   election: Election,
 ): Promise<Report> {
   const partitions = await beforeChange(planElection(cluster, election), 'Alter on the cluster');
-  const text = listing(partitions, COLUMNS, 'No partition needs an election, of those that you may describe.');
+  const sizes = election.type === 'unclean' ? await sizesIfKnown(cluster, partitions) : null;
+  const columns = sizes === null ? COLUMNS : [...COLUMNS, sizeColumn(sizes)];
+  const text = listing(partitions, columns, 'No partition needs an election, of those that you may describe.');
+  const risks = sizes === null ? [] : electionRisks(partitions, sizes);
   // The text for an empty list says this itself.
   const isPartial =
     election.topic === undefined && partitions.length > 0 && (await orFailure(mayHideTopics(cluster))) !== false;
@@ -45,13 +52,29 @@ export async function elect(
   if (isChange && election.type === 'unclean') {
     const topics = partitions.map(({ topic }) => topic);
     const seen = await existingTopics(cluster, topics);
-    await confirm('Records that the new leaders lack will be lost for good. Elect them?', text);
+    await confirm(
+      'Records that the new leaders lack will be lost for good. Elect them?',
+      text + risks.map(warningText).join(''),
+    );
     await checkSameTopics(cluster, seen);
   }
   const facts = await electLeaders(cluster, partitions, election);
-  const warnings = errorsOf(facts.partitions);
+  const warnings = [...errorsOf(facts.partitions), ...(election.dryRun ? risks : [])];
   if (isPartial) warnings.push('the election covers only the topics that you may describe');
   return { ...(isChange ? outcomesReport('Elected a leader for', facts) : { text, facts }), warnings };
+}
+
+/** An election is urgent, so it does not depend on these answers. */
+async function sizesIfKnown(
+  cluster: ClusterClient,
+  partitions: readonly PartitionState[],
+): Promise<ReplicaSizes | null> {
+  const sizes = await orFailure(replicaSizes(cluster, partitions));
+  return sizes instanceof AdminError ? null : sizes;
+}
+
+function sizeColumn({ bytesOf }: ReplicaSizes): Column<PartitionState> {
+  return ['sizes', (one) => one.replicas.map((nodeId) => `${nodeId}: ${bytesText(bytesOf(one, nodeId))}`).join(', ')];
 }
 
 const COLUMNS: readonly Column<PartitionState>[] = [

@@ -308,6 +308,7 @@ describe('commands for topics, brokers and the cluster', { skip: skipOnKafka }, 
     match(stuck.complained, /broker 2 at \S+ is down; still waiting/);
     await cli.refuses(reassign('timed', [2]), /none of the replicas that would stay is in sync/);
     await cli.expect('cluster elect --unclean --dry-run', /warning: large-0: all its replicas are down/);
+    await cli.expect('cluster elect --unclean --dry-run', /sizes\nlarge-0 .* 2: -\n/i);
     await cli.refuses('cluster elect --unclean', /large-0.*--yes/s);
     await cli.expect('broker drain 2 --yes', /large-0, stuck-0\) cannot move without a leader/, 1);
     await cli.expect('broker list', /2 +down +\S+ +west +0 +2 /);

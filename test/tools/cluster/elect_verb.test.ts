@@ -12,7 +12,7 @@ test('an unclean election spares a topic that is created again while the command
   const cluster = {
     metadata: () => ({ topics: [{ name: 't', errorCode: 0, topicId, partitions }] }),
     askAny({ request }: { request: unknown }) {
-      if (request !== electLeadersRequest) return { errorCode: ErrorCode.SECURITY_DISABLED };
+      if (request !== electLeadersRequest) return { errorCode: ErrorCode.SECURITY_DISABLED, brokers: [] };
       elections++;
       return { errorCode: 0, replicaElectionResults: [] };
     },

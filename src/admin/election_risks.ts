@@ -1,0 +1,28 @@
+/** What an unclean election may give up, as far as the sizes of the replicas show it. */
+import { bytesText } from '../base/figures.ts';
+import type { ReplicaSizes } from './log_dirs.ts';
+import { partitionName, type PartitionState } from './partitions.ts';
+
+/** Returns a warning for each partition that may get an empty leader, or one with less than another living replica. */
+export function electionRisks(
+  partitions: readonly PartitionState[],
+  { bytesOf }: Pick<ReplicaSizes, 'bytesOf'>,
+): string[] {
+  return partitions.flatMap((partition) => {
+    const name = partitionName(partition);
+    const sizes = partition.replicas.map((nodeId) => ({ nodeId, bytes: bytesOf(partition, nodeId) }));
+    const known = sizes.flatMap(({ nodeId, bytes }) => (bytes === null ? [] : [{ nodeId, bytes }]));
+    const [first] = known;
+    if (first === undefined) return [];
+    const largest = known.reduce((one, other) => (other.bytes > one.bytes ? other : one));
+    if (largest !== first) {
+      return (
+        `${name}: broker ${first.nodeId} has ${bytesText(first.bytes)}, but broker ${largest.nodeId} has ${bytesText(largest.bytes)}; ` +
+        'in a cluster with Apache Kafka or an older Millrace, the smaller log can win unless its broker is stopped'
+      );
+    }
+    const silent = sizes.filter(({ bytes }) => bytes === null).map(({ nodeId }) => nodeId);
+    if (largest.bytes > 0 || silent.length === 0) return [];
+    return `${name}: the replicas that answered are empty, so the election can give up all records on broker ${silent.join(' and ')}`;
+  });
+}
