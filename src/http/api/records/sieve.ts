@@ -36,6 +36,7 @@ export class Sieve {
     missing: [],
   };
   readonly cluster: ClusterClient;
+  readonly signal: AbortSignal;
   /** The topic as `spansOf` has found it. All reads must be of that one. */
   topics: readonly TopicMetadata[] = [];
   /** The monotonic time beyond which a long throttle time is not waited out. */
@@ -44,7 +45,6 @@ export class Sieve {
   timestampMsMax = Infinity;
   readonly #user: ApiUser;
   readonly #pace: Pace;
-  readonly #signal: AbortSignal;
   readonly #holdBatch: ReturnType<typeof heldBatch>;
   readonly #matches: ReturnType<typeof matcherOf>;
   readonly #lacksText: ReturnType<typeof skimmerOf>;
@@ -57,7 +57,7 @@ export class Sieve {
     this.cluster = cluster;
     this.#user = user;
     this.#pace = pace;
-    this.#signal = signal;
+    this.signal = signal;
     this.#holdBatch = heldBatch(memory, principal, signal);
     this.#matches = quota.charge(() => matcherOf(choice, this.warn));
     this.#needsHeaders = choice.query !== '' && (choice.within === 'all' || choice.within === 'headers');
@@ -77,7 +77,7 @@ export class Sieve {
     ranges: readonly ReadRange[],
     following?: Pick<ReaderOptions, 'followsBeyond' | 'sawEnds'>,
   ): AsyncGenerator<Sifted> {
-    const signal = this.#signal;
+    const { signal } = this;
     const { quota } = this.#user;
     let isThrottled = false;
     // Connecting takes a turn too. Otherwise searches that are cancelled early could run up any debt for the others.

@@ -20,7 +20,7 @@ export async function spansOf(
   search: RecordChoice & Partial<RecordSearch>,
   { isLive = false } = {},
 ): Promise<{ spans: Span[]; postponed: Span[]; partitionCount: number; holds: Holds }> {
-  const { cluster, tally, warn } = sieve;
+  const { cluster, signal, tally, warn } = sieve;
   const { topic, fromOffset, fromTimeMs } = search;
   if (fromOffset !== undefined && fromTimeMs !== undefined) {
     throw new AdminError('invalid', 'give either fromOffset or fromTimeMs');
@@ -31,6 +31,7 @@ export async function spansOf(
   const partitions = chosenOf(topics[0]!, given ? [...given.keys()] : search.partitions);
   const unavailable = new Set<number>();
   const offsetsAt = async (point: OffsetPoint): Promise<(number | null)[]> => {
+    signal.throwIfAborted();
     // A frozen leader costs one timeout, not one for each point.
     const asked = partitions.filter(({ partition }) => !unavailable.has(partition));
     // A cursor or a live stream would leave out a new partition for good.

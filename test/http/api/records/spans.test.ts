@@ -6,6 +6,8 @@ import type { Sieve } from '../../../../src/http/api/records/sieve.ts';
 import { spansOf } from '../../../../src/http/api/records/spans.ts';
 import { ErrorCode } from '../../../../src/protocol/errors.ts';
 
+const { signal } = new AbortController();
+
 test('warns of a cursor that reaches beyond its partition', async () => {
   const partition = { partitionIndex: 0, errorCode: 0, leaderId: 1, replicaNodes: [], isrNodes: [], offset: 5 };
   const respond = () => ({ topics: [{ name: 't', errorCode: 0, partitions: [partition] }] });
@@ -15,7 +17,12 @@ test('warns of a cursor that reaches beyond its partition', async () => {
     ask: respond,
   });
   const warnings: string[] = [];
-  const sieve = { cluster, tally: { missing: [] }, warn: (text: string) => warnings.push(text) } as unknown as Sieve;
+  const sieve = {
+    cluster,
+    signal,
+    tally: { missing: [] },
+    warn: (text: string) => warnings.push(text),
+  } as unknown as Sieve;
   await spansOf(sieve, { topic: 't', cursor: '0.5-5' } as RecordSearch);
   deepEqual([...warnings], []);
   await spansOf(sieve, { topic: 't', cursor: '0.5-6' } as RecordSearch);
@@ -36,7 +43,12 @@ test('warns of a partition without a leader, which a cursor keeps for later', as
     metadata: () => ({ topics: [{ name: 't', errorCode: 0, partitions: [partition] }] }),
   });
   const warnings: string[] = [];
-  const sieve = { cluster, tally: { missing: [] }, warn: (text: string) => warnings.push(text) } as unknown as Sieve;
+  const sieve = {
+    cluster,
+    signal,
+    tally: { missing: [] },
+    warn: (text: string) => warnings.push(text),
+  } as unknown as Sieve;
   const { postponed } = await spansOf(sieve, { topic: 't', cursor: '0.0-5' } as RecordSearch);
   deepEqual(postponed, [{ partition: 0, start: 0, end: 5 }]);
   match(warnings.join(), /t-0 cannot be read now, so go on later/);
@@ -55,7 +67,7 @@ test('waits a moment for a new leader', async () => {
       metadata: () => respond(0),
       ask: () => respond(nowMs < readyMs ? early : 0),
     });
-    const sieve = { cluster, tally: { missing: [] }, warn() {} } as unknown as Sieve;
+    const sieve = { cluster, signal, tally: { missing: [] }, warn() {} } as unknown as Sieve;
     return (await spansOf(sieve, { topic: 't' } as RecordSearch)).spans.length;
   }
   for (const early of [
@@ -80,7 +92,7 @@ function sieveWithLate(late: 'leader' | 'own broker'): Sieve {
     metadata: viewOf('own broker'),
     ask: viewOf('leader'),
   });
-  return { cluster, tally: { missing: [] }, warn() {} } as unknown as Sieve;
+  return { cluster, signal, tally: { missing: [] }, warn() {} } as unknown as Sieve;
 }
 
 test('waits a moment for a leader that still has the former topic', async () => {
@@ -90,4 +102,23 @@ test('waits a moment for a leader that still has the former topic', async () => 
 
 test('does not read a topic by the partitions of the former one', async () => {
   await rejects(spansOf(sieveWithLate('own broker'), { topic: 't' } as RecordSearch), /deleted and created again/);
+});
+
+test('a cancelled search asks for no more offsets', async () => {
+  const cancellation = new AbortController();
+  let requests = 0;
+  const partition = { partitionIndex: 0, errorCode: 0, leaderId: 1, replicaNodes: [], isrNodes: [], offset: 5 };
+  const response = { topics: [{ name: 't', errorCode: 0, partitions: [partition] }] };
+  const cluster: unknown = Object.assign(Object.create(ClusterClient.prototype), {
+    options: { clock: { monotonicMs: () => 0 } },
+    metadata: () => response,
+    ask() {
+      requests++;
+      cancellation.abort(new Error('cancelled'));
+      return response;
+    },
+  });
+  const sieve = { cluster, signal: cancellation.signal, tally: { missing: [] } } as unknown as Sieve;
+  await rejects(spansOf(sieve, { topic: 't' } as RecordSearch), /cancelled/);
+  deepEqual(requests, 1);
 });
