@@ -31,7 +31,10 @@ export function bannerLines(config: NodeConfig, facts: BannerFacts): readonly st
     const address = addressText({ host: listener.host, port });
     const advertises =
       advertisedAddress === '' || advertisedAddress === address ? '' : `, advertised as ${advertisedAddress}`;
-    lines.push(`  listening on ${address} (${listener.name}${advertises})`);
+    const { name, securityProtocol } = listener;
+    // A listener that is named SSL need not be encrypted.
+    const protocol = name !== securityProtocol && /SSL|TLS|SASL/.test(name) ? `, protocol ${securityProtocol}` : '';
+    lines.push(`  listening on ${address} (${name}${protocol}${advertises})`);
   }
   const httpUrl = facts.httpUrl && withCertifiedHost(facts.httpUrl, config);
   if (httpUrl !== undefined) lines.push(`  metrics at ${httpUrl}/metrics, health at /readyz`);

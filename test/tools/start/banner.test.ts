@@ -76,6 +76,15 @@ test('the banner contains advertised addresses, and warns if there is no authent
   match(text, /--bootstrap-server localhost:1 /);
 });
 
+test('the banner names the protocol of a listener whose name suggests another', () => {
+  const bannerOf = (name: string): string => {
+    const lines = `listeners=${name}://localhost:1\nlistener.security.protocol.map=${name}:PLAINTEXT\ninter.broker.listener.name=${name}`;
+    return bannerLines(resolveNode(lines), { ...facts, ports: [1] }).join('\n');
+  };
+  match(bannerOf('SSL'), /listening on localhost:1 \(SSL, protocol PLAINTEXT\)/);
+  match(bannerOf('INTERNAL'), /listening on localhost:1 \(INTERNAL\)/);
+});
+
 test('a node that is only a controller has no records, and no address for producers', () => {
   const lines =
     'process.roles=controller\ncontroller.quorum.voters=1@c:1\ncontroller.listener.names=C\nlisteners=C://c:1';
