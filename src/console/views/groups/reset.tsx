@@ -54,7 +54,7 @@ export function ResetOffsets(given: { id?: string; topic?: string; partition?: n
     if (kind === 'time') return { kind, timeMs: momentIn(form.time) };
     if (kind === 'offset') return { kind, offset: Number(form.offset) };
     if (kind === 'shift') return { kind, by: Number(form.shift) };
-    return kind === 'group' ? { kind, id: form.group } : { kind };
+    return kind === 'group' ? { kind, id: form.group.trim() } : { kind };
   }
   const plan = (): Promise<ResetPlan> =>
     send('POST', '/group/reset-plan', {
@@ -64,6 +64,7 @@ export function ResetOffsets(given: { id?: string; topic?: string; partition?: n
     } satisfies ResetRequest);
   const values = {
     ...form,
+    group: form.group.trim(),
     time: portableMoment(form.time),
     offset: numberOption(form.offset) ?? '',
     shift: numberOption(form.shift) ?? '',
