@@ -1,7 +1,8 @@
+import { AdminError } from '../../../admin/admin_error.ts';
 import type { ClusterClient } from '../../../admin/cluster_client.ts';
 import type { TopicMetadata } from '../../../admin/partitions.ts';
 import type { FetchedRecords, ReadRange } from '../../../admin/records/fetched_records.ts';
-import { RecordReader, type ReaderOptions } from '../../../admin/records/record_reader.ts';
+import { RecordReader, type FetchedEnds, type ReaderOptions } from '../../../admin/records/record_reader.ts';
 import type { FoundRecords, RecordChoice, TopicRecord } from '../../../admin/shapes/records.ts';
 import { Throttled } from '../responses.ts';
 import type { ApiUser } from '../route.ts';
@@ -39,7 +40,7 @@ export class Sieve {
   readonly signal: AbortSignal;
   /** The topic as `spansOf` has found it. All reads must be of that one. */
   topics: readonly TopicMetadata[] = [];
-  /** The monotonic time beyond which a long throttle time is not waited out. */
+  /** The monotonic time beyond which neither a long throttle time nor missing offsets are waited for. */
   deadlineMs = Infinity;
   /** Records with a later timestamp do not match. */
   timestampMsMax = Infinity;
@@ -84,6 +85,7 @@ export class Sieve {
     await this.#pace.turn(signal, () => this.#pace.charge(CONNECT_MS));
     using reader = new RecordReader(this.cluster, ranges, {
       ...READER_LIMITS,
+      sawEnds: this.#checkEnd,
       ...following,
       signal,
       topics: this.topics,
@@ -121,6 +123,14 @@ export class Sieve {
     }
     signal.throwIfAborted();
   }
+
+  /** Throws if a partition has lost offsets that a search needs. A quiet topic might never get them again. */
+  readonly #checkEnd = (range: ReadRange, { lastStableOffset: end }: FetchedEnds): false => {
+    const isLate = this.#pace.clock.monotonicMs() >= this.deadlineMs + CATCH_UP_MS;
+    if (!isLate || end < 0 || end > range.offset || range.offset >= range.endOffset) return false;
+    const loss = `partition ${range.partition} now ends at offset ${end}, before the search does`;
+    throw new AdminError('conflict', `${loss}; start over to see all records`);
+  };
 
   /** Returns false at the end of the records. */
   #sift(records: FetchedRecords, sifted: Sifted): boolean {
@@ -160,4 +170,6 @@ const TURN_OVERHEAD_MS = 0.1;
 const FETCHED_BYTES_PER_MS = 192 * 1024;
 const RECORD_OVERHEAD_BYTES = 16;
 const SHORT_THROTTLE_MS = 1000;
+/** The end of a partition can be too low for a moment after an election. */
+const CATCH_UP_MS = 5000;
 const WARNINGS_MAX = 10;

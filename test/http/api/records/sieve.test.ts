@@ -1,5 +1,6 @@
 import { deepEqual, equal, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Clock } from '../../../../src/port/clock.ts';
 import { Pace } from '../../../../src/http/api/records/pace.ts';
 import { Sieve } from '../../../../src/http/api/records/sieve.ts';
 import { ManualClock } from '../../manual_clock.ts';
@@ -26,4 +27,31 @@ test('a search that is cancelled before its first turn opens no client, and cost
   await rejects(first, { name: 'AbortError' });
   equal(fork.mock.callCount(), 0);
   equal(charge.mock.callCount(), 0);
+});
+
+test('a search fails some seconds after its budget if a partition has lost the offsets that are left', async (t) => {
+  let nowMs = 0;
+  const clock = { monotonicMs: () => nowMs, defer: setImmediate } as unknown as Clock;
+  const ends = { lastStableOffset: 9, highWatermark: 9, divergingEpoch: { endOffset: -1 } };
+  const topics = [
+    { name: 't', topic: 't', errorCode: 0, partitions: [{ partitionIndex: 0, errorCode: 0, leaderId: 1, ...ends }] },
+  ];
+  const fork = {
+    options: { clock },
+    retrying: (work: () => unknown) => work(),
+    metadata: () => ({ topics }),
+    ask() {
+      if ((nowMs += 500) > 60_000) throw new Error('the search waits without end');
+      return { errorCode: 0, responses: topics };
+    },
+    [Symbol.dispose]() {},
+  };
+  const user = { cluster: { fork: () => fork }, quota: { charge: (work: () => unknown) => work() } };
+  const sieve = new Sieve(user as never, { query: '' } as never, new Pace(clock, () => 1), t.signal, null as never);
+  sieve.deadlineMs = 15_000;
+  await rejects(sieve.read([{ topic: 't', partition: 0, offset: 9, endOffset: 12 }]).next(), {
+    kind: 'conflict',
+    message: 'partition 0 now ends at offset 9, before the search does; start over to see all records',
+  });
+  equal(nowMs, 20_000);
 });
