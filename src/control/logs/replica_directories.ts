@@ -72,14 +72,14 @@ export class ReplicaDirectories {
 
   /**
    * Returns an error message if the log of a partition must be in a directory that is missing, or if its empty
-   * replacement would overwrite the other replicas. Returns null if a directory has failed: partitions without a log are
-   * offline then, because it may contain them. Call this when the metadata is known and before this start registers the node.
+   * replacement would overwrite the other replicas. Call this when the metadata is known and before this start registers
+   * the node.
    */
   findRefusal(foundLogs: Pick<FoundLogs, 'hasVanished'>): string | null {
     const online = new Set(this.#directories.all.filter(({ failure }) => failure === null).map(({ id }) => id));
     const registered = this.#image.cluster.brokers.get(this.#config.nodeId)?.logDirectories ?? [];
     this.#gone = registered.filter((id) => !online.has(id));
-    if (this.#withoutLog.size === 0 || this.#hasFailed) return null;
+    if (this.#withoutLog.size === 0) return null;
     const missing = new Set<Uuid>();
     const partitions: string[] = [];
     for (const [name, state] of this.#partitionsWithoutLog()) {
@@ -87,9 +87,10 @@ export class ReplicaDirectories {
       for (const id of candidates) missing.add(id);
       if (candidates.length > 0) partitions.push(name);
     }
-    if (missing.size > 0) return this.#messageOf([...missing], partitions);
+    // If a directory has failed, partitions without a log are offline, because it may contain them.
+    if (missing.size > 0 && !this.#hasFailed) return this.#messageOf([...missing], partitions);
     if (!mayDestroyRecords(this.#activeController()) || this.#isActiveController) return null;
-    return refusalOfEmptyLeader(this.#config.nodeId, this.#lostLogs(foundLogs), this.#image.cluster.brokers);
+    return refusalOfEmptyLeader(this.#config.nodeId, this.#lostLogs(foundLogs, online), this.#image.cluster.brokers);
   }
 
   /** Yields their names and states. The state object is reused. */
@@ -102,11 +103,15 @@ export class ReplicaDirectories {
     }
   }
 
-  /** Leaves out the logs that are missing only because the broker has not yet created them. */
-  #lostLogs(foundLogs: Pick<FoundLogs, 'hasVanished'>): LostLog[] {
+  /**
+   * Leaves out the logs that the broker has not yet created, and those that a failed directory may contain. A loss in a
+   * working directory counts even beside a failed one, because this start would erase the signs of that loss.
+   */
+  #lostLogs(foundLogs: Pick<FoundLogs, 'hasVanished'>, online: ReadonlySet<Uuid>): LostLog[] {
     const kept = this.#keptIds();
     const lost: LostLog[] = [];
     for (const [name, state] of this.#partitionsWithoutLog()) {
+      if (this.#hasFailed && !online.has(this.#recordedFor(state))) continue;
       if (!foundLogs.hasVanished(name) && this.#isInKeptDirectory(state, kept)) continue;
       const { replicas, isr, eligibleLeaderReplicas, lastKnownElr } = state;
       lost.push({ name, state: { replicas, isr, eligibleLeaderReplicas, lastKnownElr } });

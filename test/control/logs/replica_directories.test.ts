@@ -170,7 +170,14 @@ test('the metadata has the directories of a new topic before the node starts aga
 function refusalOfEmptyLog(
   controllerIncarnation: string,
   change: Partial<PartitionValues> = {},
-  { controllerId = 1, isConfirmed = true, hasOtherLogs = false, hasVanished = false, cleanBrokerEpoch = 5 } = {},
+  {
+    controllerId = 1,
+    isConfirmed = true,
+    hasOtherLogs = false,
+    hasVanished = false,
+    cleanBrokerEpoch = 5,
+    hasFailed = false,
+  } = {},
 ): string | null {
   const [lostId, otherId] = [topicId(8), topicId(7)];
   const lastLeader = { leader: -1, isr: [], eligibleLeaderReplicas: [2], lastKnownElr: [2] };
@@ -180,12 +187,13 @@ function refusalOfEmptyLog(
     [2, { id: 2, epoch: 5, endpoints: [], isFenced: controllerId !== 2, logDirectories: [lostId] }],
   ]);
   const placed = new Map(hasOtherLogs ? [['other-0', [{ directory: 0 }]]] : []);
+  const failed = hasFailed ? [{ id: lostId, failure: 'EIO', cleanBrokerEpoch: -1 }] : [];
   const controllers = new Map([[controllerId, { incarnationId: controllerIncarnation, features: [] }]]);
   return new ReplicaDirectories(
     { nodeId: 2, storage: { lostDirectories: isConfirmed ? [lostId] : [] } } as unknown as NodeConfig,
     { cluster: { brokers, controllers }, topics: () => [{ name: 't', slots: [0] }] } as unknown as MetadataImage,
     { columns: { read: (_slot: number, into: object) => Object.assign(into, state) } } as unknown as ThreadMemory,
-    { all: [{ id: topicId(9), failure: null, cleanBrokerEpoch }], placed } as unknown as LogDirs,
+    { all: [{ id: topicId(9), failure: null, cleanBrokerEpoch }, ...failed], placed } as unknown as LogDirs,
     new Set([0]),
     SETTINGS,
     () => controllers.get(controllerId),
@@ -202,6 +210,19 @@ test('a last leader that has lost its log does not start under a controller that
   assert.equal(refusalOfEmptyLog(older, inPresentDirectory, { hasOtherLogs: true }), null, 'the log never existed');
   const olderCopy = { hasOtherLogs: true, cleanBrokerEpoch: 4 };
   assert.notEqual(refusalOfEmptyLog(older, inPresentDirectory, olderCopy), null, 'a backup predates the log');
+});
+
+test('a failed directory does not hide that the last leader has lost a log in another one', () => {
+  const older = 'dAelGtOjRhKLeF5-HhuOTA';
+  const facts = { hasFailed: true, hasOtherLogs: true, isConfirmed: false };
+  const inWorkingDirectory = { directories: [topicId(7), topicId(9)] };
+  assert.match(
+    refusalOfEmptyLog(older, inWorkingDirectory, { ...facts, hasVanished: true })!,
+    /^This node was the last/,
+  );
+  assert.notEqual(refusalOfEmptyLog(older, inWorkingDirectory, { ...facts, cleanBrokerEpoch: 4 }), null, 'a backup');
+  assert.equal(refusalOfEmptyLog(older, inWorkingDirectory, facts), null, 'the log never existed');
+  assert.equal(refusalOfEmptyLog(older, {}, { ...facts, hasVanished: true }), null, 'the failed directory has the log');
 });
 
 test('an only controller that has lost its partitions does not wait for its own upgrade, or to be fenced', () => {
