@@ -1,6 +1,7 @@
 import { ZERO_UUID } from '../base/uuid.ts';
 import { topicNameProblem } from '../metadata/topic_names.ts';
 import { INTERNAL_TOPICS, isCoordinatorTopic, type TopicImage } from '../metadata/topic_image.ts';
+import { OWN_SOFTWARE } from '../protocol/api_keys.ts';
 import { codecOf } from '../protocol/codec.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import { metadataRequest, metadataResponse, type MetadataRequest } from '../protocol/schema/03_metadata.ts';
@@ -22,7 +23,9 @@ type TopicResponse = ElementOf<EncodableInSteps<typeof metadataResponse>['topics
 type PartitionResponse = ElementOf<TopicResponse['partitions']>;
 
 /** A broker registers just after its port has opened. An admin client of librdkafka that gets no broker waits for its timeout. */
-const BROKER_WAIT_MS = 1000;
+const BROKER_WAIT_MS = 25_000;
+/** Our own commands report that there is no broker. */
+const SHORT_BROKER_WAIT_MS = 1000;
 const BROKER_CHECK_MS = 20;
 
 /**
@@ -68,7 +71,7 @@ export class MetadataHandler implements ApiHandler {
     };
     const topics = this.#asked(body, view);
     const unfenced = brokers.unfenced();
-    if (unfenced.length === 0 && topics.length === 0 && host.nowMs < request.arrivalMs + BROKER_WAIT_MS) {
+    if (unfenced.length === 0 && topics.length === 0 && host.nowMs < request.arrivalMs + brokerWaitMs(request)) {
       this.#waiting.set(request, body);
       return host.expireAt(request, host.nowMs + BROKER_CHECK_MS);
     }
@@ -228,4 +231,9 @@ type AskedTopic = NonNullable<MetadataRequest['topics']>[number];
 
 function unknown(name: string | null, topicId: string, errorCode: ErrorCode): TopicResponse {
   return { errorCode, name, topicId, isInternal: name !== null && INTERNAL_TOPICS.has(name), partitions: [] };
+}
+
+function brokerWaitMs({ origin }: Request): number {
+  const name = origin.software?.name ?? '';
+  return name === '' || name === OWN_SOFTWARE ? SHORT_BROKER_WAIT_MS : BROKER_WAIT_MS;
 }

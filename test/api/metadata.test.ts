@@ -74,6 +74,9 @@ interface Asked {
   readonly incarnationId?: string;
   /** Records that arrive if the request waits. */
   readonly later?: readonly MetadataRecord[];
+  /** The client's software, and how long the later records take. */
+  readonly software?: string;
+  readonly delayMs?: number;
   /** All, if left out. */
   readonly topics?: readonly { readonly name: string | null; readonly topicId: string }[];
 }
@@ -88,6 +91,8 @@ function answer(
     incarnationId = topicId(SELF),
     topics: asked,
     later = [],
+    software = '',
+    delayMs = 0,
   }: Asked,
 ) {
   const { image, columns } = imageWithColumns(4);
@@ -127,9 +132,11 @@ function answer(
     complete: () => {},
     refuse: () => assert.fail('it is a request'),
   } as unknown as ApiHost;
-  const request = { apiVersion: version, origin: { listener }, arrivalMs: 0 } as unknown as Request;
+  const origin = { listener, software: { name: software, version: '1' } };
+  const request = { apiVersion: version, origin, arrivalMs: 0 } as unknown as Request;
   const handler = new MetadataHandler();
   handler.handle(request, host);
+  while (request.deadlineMs < delayMs) handler.expire(request, { ...host, nowMs: request.deadlineMs });
   assert.equal(apply(image, new NotedChanges(), ...later), null);
   while (request.deadlineMs < Infinity) handler.expire(request, { ...host, nowMs: request.deadlineMs });
   const reader = new ByteReader(decodeText).resetTo(answered.copyWritten());
@@ -173,6 +180,14 @@ suite('brokers in Metadata', () => {
 
   test('a response without any broker waits for a registration', () => {
     assert.deepEqual(answer([], { later: [broker(1, LISTENERS)] }).addresses, [[1, 'came-by-PLAINTEXT:1000', null]]);
+  });
+
+  test('librdkafka waits for a slow registration, but a command of Millrace does not', () => {
+    const slow = { later: [broker(1, LISTENERS)], delayMs: 20_000 };
+    assert.equal(answer([], { ...slow, software: 'librdkafka' }).addresses.length, 1);
+    assert.deepEqual(answer([], { ...slow, software: 'millrace' }).addresses, []);
+    assert.deepEqual(answer([], slow).addresses, []);
+    assert.deepEqual(answer([], { software: 'librdkafka' }).addresses, []);
   });
 
   test('topics never come without a broker', () => {
