@@ -4,6 +4,7 @@ import { readLinks, withoutUnusedLogins } from './links.ts';
 import type { LinksConfig, ListenerConfig, NodeRole, SecurityProtocol } from './node_config.ts';
 import type { NodeSasl } from './node_sasl.ts';
 import { warnOfOpenListeners } from './open_listeners.ts';
+import { DEFAULT_ORIGIN } from './origin.ts';
 import { invalidPair, parsePairs } from './pairs.ts';
 import type { Findings } from './problems.ts';
 import { readListenerTls } from './tls_config.ts';
@@ -169,23 +170,41 @@ function protocolOf(
     findings.error(
       values,
       'listener.security.protocol.map',
-      `has no security protocol for the listener ${name}; add ${name}:${advisedProtocol(name, bound, protocols)}`,
+      `has no security protocol for the listener ${name}; add ${advisedMapping(values, name, bound, protocols)}`,
     );
     return 'PLAINTEXT';
   }
   return protocol;
 }
 
-/** Advises the protocol in the listener's name, or else that of a secured listener. PLAINTEXT could leave a secured node open. */
-function advisedProtocol(
+/**
+ * Advises the protocol in the listener's name. Any other listener gets TLS if the node has some, and SASL likewise, because
+ * less could leave a secured node open.
+ */
+function advisedMapping(
+  values: ConfigValues,
   name: string,
   bound: readonly Endpoint[],
   protocols: ReadonlyMap<string, SecurityProtocol>,
-): SecurityProtocol {
-  const meantBy = (listener: string): SecurityProtocol | undefined =>
-    protocols.get(listener) ?? securityProtocols.find((protocol) => protocol === listener);
-  const others = bound.map((endpoint) => meantBy(endpoint.name) ?? 'PLAINTEXT');
-  return meantBy(name) ?? others.find((protocol) => protocol !== 'PLAINTEXT') ?? 'PLAINTEXT';
+): string {
+  if (securityProtocols.some((protocol) => protocol === name)) return `${name}:${name}`;
+  const others = securityProtocols.filter((protocol) =>
+    bound.some((endpoint) => (protocols.get(endpoint.name) ?? endpoint.name) === protocol),
+  );
+  const written = [...values.all()].filter(({ text, origin }) => text && origin !== DEFAULT_ORIGIN);
+  const texts = new Map(written.map(({ key, text }) => [key.name.toLowerCase(), text!.toLowerCase()]));
+  const prefixOf = (listener: string): string => `listener.name.${listener.toLowerCase()}.`;
+  const textOf = (key: string, listener = name): string | undefined =>
+    texts.get(prefixOf(listener) + key) ?? texts.get(key);
+  const hasKeys = (textOf('ssl.keystore.location') ?? textOf('ssl.keystore.key')) !== undefined;
+  const hasTls = hasKeys || others.some((protocol) => protocol.endsWith('SSL'));
+  if (textOf('sasl.enabled.mechanisms') !== undefined || others.some((protocol) => protocol.startsWith('SASL'))) {
+    return `${name}:${hasTls ? 'SASL_SSL' : 'SASL_PLAINTEXT'}`;
+  }
+  if (!hasTls) return `${name}:PLAINTEXT`;
+  const demandsCertificates = (listener: string): boolean => textOf('ssl.client.auth', listener) === 'required';
+  const isWeakest = !demandsCertificates(name) && bound.some((endpoint) => demandsCertificates(endpoint.name));
+  return `${name}:SSL${isWeakest ? `, and set ${prefixOf(name)}ssl.client.auth=required` : ''}`;
 }
 
 /** Two listeners may share a port only as a pair of an IPv4 and an IPv6 address (KIP-797). */

@@ -195,6 +195,26 @@ test('the advice for a listener without a protocol does not open a secured node'
   match(errors(`${both}\nlistener.security.protocol.map=SSL:SASL_SSL`), /for the listener OTHER; add OTHER:SASL_SSL/);
 });
 
+test('the advice for a listener without a protocol combines the TLS and the logins of the node', () => {
+  const alone = 'listeners=OTHER://:2\n';
+  for (const [lines, protocol] of [
+    ['listeners=SSL://:1,SASL_SSL://:3,OTHER://:2', 'SASL_SSL'],
+    ['listeners=SASL_PLAINTEXT://:1,SSL://:3,OTHER://:2', 'SASL_SSL'],
+    [`${alone}ssl.keystore.location=a.pem\nsasl.enabled.mechanisms=PLAIN`, 'SASL_SSL'],
+    [`${alone}listener.name.other.ssl.keystore.location=a.pem`, 'SSL'],
+    [`${alone}listener.name.other.sasl.enabled.mechanisms=PLAIN`, 'SASL_PLAINTEXT'],
+    [`${alone}listener.name.http.ssl.keystore.location=a.pem\nssl.keystore.location=`, 'PLAINTEXT'],
+  ] as const) {
+    match(errors(lines), new RegExp(`; add OTHER:${protocol}$`, 'm'));
+  }
+});
+
+test('the advice for a listener without a protocol asks for certificates if another listener does', () => {
+  const lines = 'listeners=SSL://:1,OTHER://:2\nlistener.name.ssl.ssl.client.auth=required';
+  match(errors(lines), /add OTHER:SSL, and set listener.name.other.ssl.client.auth=required$/m);
+  match(errors(`${lines}\nssl.client.auth=required`), /add OTHER:SSL$/m);
+});
+
 test('a listener can have its own connection limits', () => {
   const { listeners } = resolveNode(
     'listener.name.plaintext.max.connections=7\nlistener.name.PLAINTEXT.max.connection.creation.rate=3',
