@@ -61,6 +61,10 @@ function spellingWarnings(principal: string): string[] {
   const warnings: string[] = [];
   if (/^user:/i.test(principal) && !principal.startsWith('User:')) {
     warnings.push(`"${principal}" matches no user; write the type as User`);
+  } else if (LABELLED_SUBJECT.test(principal)) {
+    warnings.push(
+      `"${principal}" matches no certificate; leave out the label before the subject, and begin with User:`,
+    );
   } else if (/^(?!\s*User:).*[:=]/.test(principal)) {
     warnings.push(`"${principal}" matches no user; put User: in front of it`);
   } else if (/^[^=]*[,;]|[,;]\s*User:|[^\\];/.test(principal)) {
@@ -71,7 +75,7 @@ function spellingWarnings(principal: string): string[] {
     warnings.push(`"${principal}" matches no certificate, because of the spaces around , or =; ${SUBJECT_ADVICE}`);
   } else if (LOGGED_COMMA.test(principal)) {
     warnings.push(`"${principal}" matches no certificate; the log doubles each backslash, so write one before a comma`);
-  } else if (FOREIGN_SUBJECT.test(principal)) {
+  } else if (FOREIGN_SUBJECT.test(principal) || OPENSSL_SPELLING.test(principal)) {
     warnings.push(`"${principal}" matches no certificate; write its subject as the audit log shows it`);
   } else if (QUOTE_OR_VARIABLE.test(principal) || principal.startsWith('User:User:')) {
     warnings.push(`the name in ${principal} counts letter by letter; leave out quotes, variables and a second User:`);
@@ -126,6 +130,10 @@ const OUTER_SPACE = /^(?:User:)?\s|\s$/;
 const QUOTE_OR_VARIABLE = /^(?:User:)?["'‘“„$]|\$[{(A-Z]/;
 /** A subject as OpenSSL or Windows prints it. Java spells these attributes otherwise. */
 const FOREIGN_SUBJECT = /^User:\/\w+=|[:,](?:emailAddress|serialNumber|postalCode|title|E|S|SN|GN)=/i;
+/** Even with `-nameopt RFC2253`, OpenSSL escapes the bytes beyond ASCII, and has names for more attributes than Java has. */
+const OPENSSL_SPELLING = /^[^=]*=.*\\[C-F][\dA-F]\\[89AB][\dA-F]|^(?=.*[:,+]CN=)(?:User:|.*[^\\][,+])[a-z][A-Za-z]*=/;
+/** A line of `keytool -list -v` or `openssl x509 -text`. */
+const LABELLED_SUBJECT = /^(?:User:)?\s*(?:Owner|Subject): +\w+ ?=/;
 /** An escaped comma as the log quotes it. In a subject, an attribute would have to follow. */
 const LOGGED_COMMA = /[^\\]\\\\,(?![\w.]+=)/;
 const PADDED_OCTET = /^(?:\d+\.)*0\d[\d.]*$/;

@@ -107,6 +107,21 @@ test('warns of attributes that Java spells otherwise, but not of a zone with a d
   deepEqual(warningsWith({ principal: 'User:CN=a,ST=WA', host: 'fe80::1%br-0' }), []);
 });
 
+test('warns of subjects that OpenSSL prints otherwise even with -nameopt RFC2253', () => {
+  for (const name of ['CN=Jos\\C3\\A9,O=b', 'CN=a,street=b', 'organizationIdentifier=1,CN=a', 'CN=a+description=b']) {
+    match(warningsWith({ principal: `User:${name}` }).join(), /as the audit log shows it/);
+  }
+  for (const name of ['CN=José', 'CN=a,STREET=b,L=c,UID=d', 'CN=a,2.5.4.97=#0c0131', 'CORP\\CA\\AB', 'a+b=', 'cn=a']) {
+    deepEqual(warningsWith({ principal: `User:${name}` }), []);
+  }
+});
+
+test('warns of the labels that other tools print before a subject', () => {
+  for (const principal of ['Owner: CN=a', 'Subject: CN=a,O=b', 'User:Owner: CN=a']) {
+    match(warningsWith({ principal }).join(), /matches no certificate; leave out the label/);
+  }
+});
+
 test('warns of a principal with quotes, a variable or a second type', () => {
   for (const name of ['"bob"', "'bob'", '${USER}', '$USER', 'User:bob']) {
     match(warningsWith({ principal: `User:${name}` }).join(), /letter by letter/);
