@@ -85,12 +85,17 @@ export async function unlessDenied<Result>(work: Promise<Result>): Promise<Resul
  *
  * @param needed such as `Delete on the group`
  */
-export async function beforeChange<Result>(lookup: Promise<Result>, needed: string): Promise<Result> {
+export function beforeChange<Result>(lookup: Promise<Result>, needed: string): Promise<Result> {
+  return adviseIfDenied(lookup, `the change itself needs ${needed}`);
+}
+
+/** Appends `advice` to the message if a broker denies the lookup. */
+export async function adviseIfDenied<Result>(lookup: Promise<Result>, advice: string): Promise<Result> {
   const result = await orFailure(lookup);
   if (!(result instanceof AdminError)) return result;
   const { kind, message, errorCode } = result;
   if (errorCode === null || !errorName(errorCode).endsWith('AUTHORIZATION_FAILED')) throw result;
-  throw new AdminError(kind, `${message}; the change itself needs ${needed}`, errorCode);
+  throw new AdminError(kind, `${message}; ${advice}`, errorCode);
 }
 
 /** Apache Kafka begins some denials with all fields of its request object. */

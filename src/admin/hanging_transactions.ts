@@ -3,7 +3,7 @@ import type { MetadataResponse } from '../protocol/schema/03_metadata.ts';
 import { writeTxnMarkersRequest, writeTxnMarkersResponse } from '../protocol/schema/27_write_txn_markers.ts';
 import { describeProducersRequest, describeProducersResponse } from '../protocol/schema/61_describe_producers.ts';
 import { Operation } from '../security/authorizer/operations.ts';
-import { accepted, AdminError, orFailure } from './admin_error.ts';
+import { accepted, AdminError, adviseIfDenied, orFailure } from './admin_error.ts';
 import { DESCRIBE_CLUSTER, distinctNodes } from './brokers.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { COORDINATOR_LOGS } from './coordinators.ts';
@@ -75,9 +75,9 @@ export async function findHanging(
 
 /** Returns the transaction that starts at an offset. Rejects unless it hangs. */
 export async function hangingAt(cluster: ClusterClient, start: TransactionStart): Promise<HangingTransaction> {
-  const partitions = await namingRights(chosenPartitions(cluster, start.topic, [start.partition]));
+  const partitions = await adviseIfDenied(chosenPartitions(cluster, start.topic, [start.partition]), CHECK_RIGHTS);
   const stillOpen = async (): Promise<HangingTransaction> => {
-    const { open, missing } = await namingRights(openIn(cluster, partitions));
+    const { open, missing } = await adviseIfDenied(openIn(cluster, partitions), CHECK_RIGHTS);
     if (missing[0] !== undefined) throw new AdminError('unavailable', missing[0].why);
     const found = open.find(({ startOffset }) => startOffset === start.startOffset);
     if (found === undefined) {
@@ -100,14 +100,6 @@ export async function hangingAt(cluster: ClusterClient, start: TransactionStart)
   if (now.producerEpoch === found.producerEpoch && now.lastWriteMs === found.lastWriteMs) return now;
   // The marker would also abort the new transaction, which the coordinator may then commit.
   throw new AdminError('conflict', 'the producer of the transaction has written again; stop it first');
-}
-
-/** Makes the denial of a topic name all that the check needs, so that the user can ask for it at once. */
-async function namingRights<Result>(lookup: Promise<Result>): Promise<Result> {
-  const result = await orFailure(lookup);
-  if (!(result instanceof AdminError)) return result;
-  if (result.errorCode !== ErrorCode.TOPIC_AUTHORIZATION_FAILED) throw result;
-  throw new AdminError(result.kind, `${result.message}; ${CHECK_RIGHTS}`, result.errorCode);
 }
 
 /** Writes an abort marker into one partition, if the transaction hangs there. */
