@@ -22,9 +22,8 @@ export interface Page<Item> {
   missing: MissingNode[];
 }
 
-export function pageOf<Item>(item: v.GenericSchema<unknown, Item>): v.GenericSchema<unknown, Page<Item>> {
-  return v.object({ items: v.array(item), total: v.number(), missing: v.array(missingNode) });
-}
+export const pageOf = <Item>(item: v.GenericSchema<unknown, Item>) =>
+  v.object({ items: v.array(item), total: v.number(), missing: v.array(missingNode) });
 
 /** A leader epoch, or -1 for none. */
 export const epoch = wholeNumber(-1, 2 ** 31 - 1);

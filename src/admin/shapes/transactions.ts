@@ -1,6 +1,6 @@
 import * as v from 'valibot';
 
-import { index, missingNode } from './common.ts';
+import { index, pageOf } from './common.ts';
 import { topicPartitions } from './groups.ts';
 
 /** `GET /transaction`, which returns a `Transaction`. */
@@ -41,9 +41,7 @@ export type HangingTransaction = v.InferOutput<typeof hangingTransaction>;
 
 /** `GET /transactions/hanging`. */
 export const hangingPage = v.object({
-  items: v.array(hangingTransaction),
-  total: v.number(),
-  missing: v.array(missingNode),
+  ...pageOf(hangingTransaction).entries,
   /** The topics that the search has left out, because the user may not read them. */
   unreadableTopics: v.array(v.string()),
 });
