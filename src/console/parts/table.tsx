@@ -5,7 +5,7 @@ import { useEffect, useState } from 'preact/hooks';
 import type { Page } from '../../admin/shapes/common.ts';
 import { linkWith, type Parameters, refine, usePlace } from '../state/place.ts';
 import { useQuery, useSettled } from '../state/query.ts';
-import { Empty, Notice } from './layout.tsx';
+import { Empty, Notice, Warnings } from './layout.tsx';
 import { Loaded } from './loaded.tsx';
 import { count } from './text.tsx';
 
@@ -114,15 +114,15 @@ interface RemoteListProps<Row, Data> extends ListProps<Row> {
   readonly path: string;
   readonly parameters?: Parameters;
   readonly pauseMs?: number;
-  /** Says what else than a missing node's part the response leaves out, if anything. */
-  readonly gapOf?: (data: Data) => string | null;
+  /** Says what the response leaves out, apart from the parts of missing nodes. */
+  readonly gapsOf?: (data: Data) => string[];
   /** Replaces `empty` while a node is missing or the response has a gap, because rows may be missing too. */
   readonly emptyIfIncomplete?: VNode;
 }
 
 /** A list that the API filters, sorts and pages. */
 export function List<Row, Data extends Page<Row> = Page<Row>>(props: RemoteListProps<Row, Data>): VNode {
-  const { empty, emptyIfIncomplete = empty, gapOf } = props;
+  const { empty, emptyIfIncomplete = empty, gapsOf } = props;
   const { filter, sort, order, offset } = useChoice();
   const query = useQuery<Data>(
     props.path,
@@ -134,11 +134,11 @@ export function List<Row, Data extends Page<Row> = Page<Row>>(props: RemoteListP
       <Toolbar {...props} />
       <Loaded query={query}>
         {(data) => {
-          const gap = gapOf?.(data);
-          const isComplete = data.missing.length === 0 && !gap;
+          const gaps = gapsOf?.(data) ?? [];
+          const isComplete = data.missing.length === 0 && gaps.length === 0;
           return (
             <>
-              {gap && <Notice tone="warn">{gap}</Notice>}
+              <Warnings of={gaps} />
               <Rows {...props} rows={data.items} total={data.total} empty={isComplete ? empty : emptyIfIncomplete} />
             </>
           );

@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 
 import type { HangingPage, HangingTransaction, Transaction } from '../../admin/shapes/transactions.ts';
-import { countText } from '../../base/figures.ts';
+import { unreadableWarnings } from '../../admin/topic_words.ts';
 import { Change } from '../parts/change.tsx';
 import { Opens } from '../parts/dialog.tsx';
 import { Badge, Empty, Tabs, View } from '../parts/layout.tsx';
@@ -42,7 +42,7 @@ export function Transactions(): VNode {
               pauseMs={30_000}
               columns={HANGING_COLUMNS}
               empty={noneHangs}
-              gapOf={unreadableText}
+              gapsOf={(page: HangingPage) => unreadableWarnings(page.unreadableTopics)}
               emptyIfIncomplete={someMayHang}
             />
           ),
@@ -50,12 +50,6 @@ export function Transactions(): VNode {
       />
     </View>
   );
-}
-
-function unreadableText({ unreadableTopics: topics }: HangingPage): string | null {
-  if (topics.length === 0) return null;
-  const names = topics.slice(0, 10).join(', ') + (topics.length > 10 ? ', …' : '');
-  return `The search needs the permission Read, and has left out ${countText(topics.length, 'topic')}: ${names}`;
 }
 
 const COLUMNS: Column<Transaction>[] = [

@@ -2,8 +2,9 @@ import type { Command } from 'commander';
 import { AdminError, beforeChange } from '../../admin/admin_error.ts';
 import { abortHanging, findHanging, hangingAt } from '../../admin/hanging_transactions.ts';
 import type { HangingTransaction, Transaction, TransactionStart } from '../../admin/shapes/transactions.ts';
+import { unreadableWarnings } from '../../admin/topic_words.ts';
 import { abortTransaction, describeTransaction, listTransactions, openTransaction } from '../../admin/transactions.ts';
-import { countText, durationText } from '../../base/figures.ts';
+import { durationText } from '../../base/figures.ts';
 import { visibleText } from '../../base/visible_text.ts';
 import { duration, numberList, single, wholeNumber } from '../common/argument_parsers.ts';
 import { addClientOptions, type ParsedClientOptions } from '../common/client_arguments.ts';
@@ -112,12 +113,6 @@ export function addAbort(noun: Command, context: CommandContext): void {
         };
       }),
   );
-}
-
-function unreadableWarnings(topics: readonly string[]): string[] {
-  if (topics.length === 0) return [];
-  const names = topics.slice(0, 10).join(', ') + (topics.length > 10 ? ', …' : '');
-  return [`the search needs the permission Read, and has left out ${countText(topics.length, 'topic')}: ${names}`];
 }
 
 function transactionText(transaction: Transaction): string {
