@@ -194,4 +194,5 @@ const WARNINGS_MAX = 10;
 /** The stores and their passwords, with the listener in lower case. */
 const RELOADED_BY_KAFKA = /^[^A-Z]*ssl\.(?:key|keystore|truststore)\./;
 /** Configs that a broker may list only while they are set. */
-const UNLISTED = /^replica\.alter\.log\.dirs\.io\.|\.throttled\.rate$|^internal\.segment\.bytes$/;
+const UNLISTED =
+  /^replica\.alter\.log\.dirs\.io\.|\.throttled\.rate$|^internal\.segment\.bytes$|^streams\.(?:acceptable\.recovery\.lag|task\.offset\.interval\.ms)$/;

@@ -37,6 +37,17 @@ test('a change warns of a mistyped or overridden name, but not of one that broke
   ]);
 });
 
+test('a config of streams groups that brokers list only while it is set causes no warning', async () => {
+  const cluster = {
+    anyBroker: () => Promise.resolve(1),
+    versionsOf: () => Promise.resolve({ isMillrace: true }),
+    ask: () => Promise.resolve({ results: [{ errorCode: 0, configs: [] }], responses: [{ errorCode: 0 }] }),
+  } as unknown as ClusterClient;
+  Object.setPrototypeOf(cluster, ClusterClient.prototype);
+  const set = { 'streams.acceptable.recovery.lag': '5', 'streams.task.offset.interval.ms': '20000' };
+  deepEqual((await alterConfigs(cluster, { group: 'counter' }, { set })).warnings, []);
+});
+
 test('a change of TLS warns of a listener that keeps its own value', async () => {
   const [common, own] = ['ssl.truststore.location', 'listener.name.a.ssl.truststore.location'];
   const configs = [common, own].map((name) => ({ name, value: '/a', configSource: 2, synonyms: [] }));
