@@ -59,7 +59,7 @@ export function startServer(
   });
   app.use(async (context, next) => {
     const isProbe = routes.some((route) => route.access === 'health' && route.path === context.req.path);
-    // The API asks by itself, and answers in JSON.
+    // The API checks the disk itself, because its errors are JSON.
     const isForApi = API_PATHS.some((start) => context.req.path.startsWith(start));
     const why = isProbe || isForApi || host.node === null ? null : await host.node.whyUnreadable(clock);
     if (why === null) return next();

@@ -8,7 +8,7 @@ import { brokersOf } from './known_brokers.ts';
 
 /** Yields the partitions that the user may describe, from the metadata of this node. It reuses one object for all. */
 export function knownPartitions({ node }: ApiHost, user: ApiUser): Iterable<PartitionState> {
-  // The disk has just been checked, which no longer holds when the caller iterates.
+  // Read the image now, just after the check of the disk. The disk may hang by the time the caller iterates.
   const image = node.image();
   const state = new PartitionState();
   return {
