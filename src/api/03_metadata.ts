@@ -72,6 +72,7 @@ export class MetadataHandler implements ApiHandler {
     const topics = this.#asked(body, view);
     const unfenced = brokers.unfenced();
     if (unfenced.length === 0 && topics.length === 0 && host.nowMs < request.arrivalMs + brokerWaitMs(request)) {
+      if (request.origin.closesWhenSent === true) return hangUp(request, host);
       this.#waiting.set(request, body);
       return host.expireAt(request, host.nowMs + BROKER_CHECK_MS);
     }
@@ -180,6 +181,12 @@ function rejectAll(body: MetadataRequest, request: Request, host: ApiHost): void
     topics: body.topics!.map(({ name, topicId }) => ({ errorCode, name: name ?? '', topicId, partitions: [] })),
     errorCode,
   });
+  host.complete(request);
+}
+
+/** A wait must not delay a stop, or keep the socket of a client that has left. Without a response, clients ask another node. */
+function hangUp(request: Request, host: ApiHost): void {
+  request.closes = true;
   host.complete(request);
 }
 

@@ -38,6 +38,8 @@ export interface RequestOrigin {
   readonly isCut?: boolean;
   /** True once the client has closed its side. Its requests are still answered, but it has probably gone. */
   readonly hasEnded?: boolean;
+  /** True once no further request is read, for example because the client has closed its side or the node stops. */
+  readonly closesWhenSent?: boolean;
   /** False if the client has closed its side, or could do so unnoticed while its records wait for a log. */
   readonly mayAwaitLog?: boolean;
 }

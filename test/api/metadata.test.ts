@@ -77,6 +77,8 @@ interface Asked {
   /** The client's software, and how long the later records take. */
   readonly software?: string;
   readonly delayMs?: number;
+  /** The node stops, or the client leaves, after that delay. */
+  readonly isClosing?: boolean;
   /** All, if left out. */
   readonly topics?: readonly { readonly name: string | null; readonly topicId: string }[];
 }
@@ -93,6 +95,7 @@ function answer(
     later = [],
     software = '',
     delayMs = 0,
+    isClosing = false,
   }: Asked,
 ) {
   const { image, columns } = imageWithColumns(4);
@@ -132,13 +135,15 @@ function answer(
     complete: () => {},
     refuse: () => assert.fail('it is a request'),
   } as unknown as ApiHost;
-  const origin = { listener, software: { name: software, version: '1' } };
+  const origin = { listener, software: { name: software, version: '1' }, closesWhenSent: false };
   const request = { apiVersion: version, origin, arrivalMs: 0 } as unknown as Request;
   const handler = new MetadataHandler();
   handler.handle(request, host);
   while (request.deadlineMs < delayMs) handler.expire(request, { ...host, nowMs: request.deadlineMs });
+  origin.closesWhenSent = isClosing;
   assert.equal(apply(image, new NotedChanges(), ...later), null);
   while (request.deadlineMs < Infinity) handler.expire(request, { ...host, nowMs: request.deadlineMs });
+  if (request.closes) throw new Error('closed without a response');
   const reader = new ByteReader(decodeText).resetTo(answered.copyWritten());
   const decoded = codecOf(metadataResponse).decode(reader, version);
   assert.ok(decoded !== null && reader.remaining === 0);
@@ -188,6 +193,12 @@ suite('brokers in Metadata', () => {
     assert.deepEqual(answer([], { ...slow, software: 'millrace' }).addresses, []);
     assert.deepEqual(answer([], slow).addresses, []);
     assert.deepEqual(answer([], { software: 'librdkafka' }).addresses, []);
+  });
+
+  test('the wait for a broker ends with the connection', () => {
+    const closing = { software: 'librdkafka', delayMs: 2000, isClosing: true };
+    assert.throws(() => answer([], closing), /closed without a response/);
+    assert.equal(answer([], { ...closing, later: [broker(1, LISTENERS)] }).addresses.length, 1);
   });
 
   test('topics never come without a broker', () => {
