@@ -20,8 +20,8 @@ export function readPem(written: string): Store {
   return {
     trusted: certificates.filter((_, at) => !isDistrusted(Buffer.from(found[at]![2]!, 'base64'))),
     keys(password) {
-      const encrypted = blocks.filter(([, label]) => label === 'ENCRYPTED PRIVATE KEY');
-      checkKeyIterations(encrypted.map(({ 2: body }) => new Der(Buffer.from(body!, 'base64'))));
+      const pkcs8 = blocks.filter(([, label, body]) => mayBeEncryptedPkcs8(label!, body!));
+      checkKeyIterations(pkcs8.map(({ 2: body }) => new Der(Buffer.from(body!, 'base64'))));
       return labelled('PRIVATE KEY').map(([, label, body]) => {
         const key = privateKeyOf(withLines(label!, body!), password);
         if (certificates.length === 0) throw new StoreError('it has no certificate; put that into the same file');
@@ -31,6 +31,11 @@ export function readPem(written: string): Store {
       });
     },
   };
+}
+
+/** OpenSSL also decrypts a key that has the label of a plain one. With DEK-Info, the key has OpenSSL's traditional encryption. */
+function mayBeEncryptedPkcs8(label: string, body: string): boolean {
+  return label === 'ENCRYPTED PRIVATE KEY' || (label === 'PRIVATE KEY' && !body.includes('DEK-Info:'));
 }
 
 /** Whether text stands before the BEGIN of this line. OpenSSL skips such a block, so people remove an authority that way. */

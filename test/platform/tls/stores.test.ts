@@ -198,6 +198,7 @@ test('a store whose password takes too many iterations is refused before the fir
     certificates: pkcs12(plain(typed('0706', sequence('020100', sequence(pkcs('0701'), tripleDes, bytes))))),
     keys: pkcs12(plain(plain(typed('0c0a0102', key).repeat(2)))),
     pem: pem(key).repeat(2),
+    mislabelled: pem(key).repeat(2).replaceAll('ENCRYPTED ', ''),
     scrypt: pem(scryptKey),
   };
   for (const [name, content] of Object.entries(stores)) {
