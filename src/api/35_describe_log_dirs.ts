@@ -90,11 +90,13 @@ export class DescribeLogDirsHandler implements ApiHandler {
     topics.at(-1)!.partitions.push(described);
   }
 
-  /** Returns null if this node has no replica of the partition. Otherwise `#row` holds its row afterwards. */
+  /** Returns null if this node has no working replica of the partition. Otherwise `#row` holds its row afterwards. */
   #describe(slot: number, partitionIndex: number, host: ApiHost): Partition | null {
     const row = this.#row;
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
       if (slot < 0 || !host.table.snapshot(slot, row) || row.state === replicaState.absent) return null;
+      // The size of an offline log is unknown. A size of 0 would suggest that an unclean election loses nothing.
+      if (row.state === replicaState.offline) return null;
       const partitionSize = host.reader.logBytes(row);
       if (partitionSize === null) continue;
       const offsetLag = Math.max(0, row.highWatermark - row.logEndOffset);

@@ -232,6 +232,19 @@ test('partitions beyond millrace.partitions.max are offline, and lose nothing un
   assert.deepEqual(machine.directories, ['t-0', 't-1', 't-3']);
 });
 
+test('DescribeLogDirs leaves out a log that is offline, and does not call it empty', () => {
+  const machine = new Member();
+  const { node } = machine;
+  node.config = { ...node.config, storage: { ...node.config.storage, hostedPartitionsMax: 1 } };
+  machine.restartWith([]);
+  const logDirs = { request: describeLogDirsRequest, response: describeLogDirsResponse, version: 4 };
+  const listed = machine.ask(logDirs, { topics: null }).results.flatMap(({ topics }) => topics);
+  assert.deepEqual(
+    listed.flatMap(({ partitions: found }) => found.map(({ partitionIndex }) => partitionIndex)),
+    [LEADS],
+  );
+});
+
 test('a node without others does not start with more partitions than it has space for, also after a crash', () => {
   const machine = new SmallNode();
   const { node } = machine;
