@@ -21,6 +21,7 @@ export function refusalOfEmptyLeader(
   nodeId: number,
   lost: readonly LostLog[],
   brokers: ReadonlyMap<number, Pick<BrokerImage, 'isFenced'>>,
+  hasFailedDirectory = false,
 ): string | null {
   const withCopies = lost.filter(({ state }) => state.replicas.some((id) => id !== nodeId && brokers.has(id)));
   if (brokers.get(nodeId)?.isFenced === false && withCopies.some(({ state }) => state.isr.includes(nodeId))) {
@@ -32,12 +33,15 @@ export function refusalOfEmptyLeader(
   // All are named, because an unclean election of any other partition could pass over records that this node still has.
   const led = withCopies.filter(({ state }) => lastInSync(state)[0] === nodeId).map(({ name }) => name);
   if (led.length === 0) return null;
+  // A log that was moved by hand looks lost while its new directory cannot be read.
+  const repair = hasFailedDirectory ? MOVED_LOGS : '';
   return (
     `This node was the last leader of partitions whose logs it has lost. ${CONTROLLER}, so it would elect the empty logs, and ` +
-    `the other replicas would lose their records. Start all other brokers, unregister those that are lost for good, and ` +
+    `the other replicas would lose their records. ${repair}Start all other brokers, unregister those that are lost for good, and ` +
     `upgrade any older Millrace. Repeat this start when they are ready. If it is still refused, these partitions need an unclean election, which can lose ` +
     `records too. Follow 'Replace a node that has lost its data' in docs/cluster.md. The partitions: ${led.join(', ')}`
   );
 }
 
 const CONTROLLER = 'The active controller is Apache Kafka or an older Millrace';
+const MOVED_LOGS = 'If you have moved these logs to the offline log directory, repair it and do nothing else. ';

@@ -90,7 +90,8 @@ export class ReplicaDirectories {
     // If a directory has failed, partitions without a log are offline, because it may contain them.
     if (missing.size > 0 && !this.#hasFailed) return this.#messageOf([...missing], partitions);
     if (!mayDestroyRecords(this.#activeController()) || this.#isActiveController) return null;
-    return refusalOfEmptyLeader(this.#config.nodeId, this.#lostLogs(foundLogs, online), this.#image.cluster.brokers);
+    const lost = this.#lostLogs(foundLogs, online);
+    return refusalOfEmptyLeader(this.#config.nodeId, lost, this.#image.cluster.brokers, this.#hasFailed);
   }
 
   /** Yields their names and states. The state object is reused. */

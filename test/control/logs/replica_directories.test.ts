@@ -218,7 +218,7 @@ test('a failed directory does not hide that the last leader has lost a log in an
   const inWorkingDirectory = { directories: [topicId(7), topicId(9)] };
   assert.match(
     refusalOfEmptyLog(older, inWorkingDirectory, { ...facts, hasVanished: true })!,
-    /^This node was the last/,
+    /^This node was the last.* offline log directory, repair it/,
   );
   assert.notEqual(refusalOfEmptyLog(older, inWorkingDirectory, { ...facts, cleanBrokerEpoch: 4 }), null, 'a backup');
   assert.equal(refusalOfEmptyLog(older, inWorkingDirectory, facts), null, 'the log never existed');
