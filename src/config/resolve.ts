@@ -349,11 +349,11 @@ function warnUnknown(entry: ConfigEntry, search: NameSearch, findings: Findings)
 }
 
 /**
- * Returns the name that Kafka's official image has for a variable of Bitnami's image, or for one whose underscores should
- * not be dots. Returns null for other variables.
+ * Returns the name that Kafka's official image has for a variable of Bitnami's image, for the cluster id, or for a variable
+ * whose underscores should not be dots. Returns null for other variables.
  */
 function officialVariable(variable: string): string | null {
-  if (variable === 'KAFKA_KRAFT_CLUSTER_ID') return 'CLUSTER_ID';
+  if (/^KAFKA_(?:KRAFT_|CFG_)?CLUSTER_ID$/.test(variable)) return 'CLUSTER_ID';
   const official = variable
     .replace(/^KAFKA_CFG_/, 'KAFKA_')
     .replace(/_SCRAM_SHA_(?=\d)/, '_SCRAM___SHA___')

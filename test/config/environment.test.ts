@@ -80,3 +80,8 @@ test('the name of a file is ignored behind the prefix of a listener, and the war
   );
   match(resolveFile(`${FILE}\nssl.keystore.filename=x`).warnings[0]!, /set ssl\.keystore\.location to the full path/);
 });
+
+test('the warning about KAFKA_CLUSTER_ID names the variable that sets the id', () => {
+  const { warnings } = resolveFile('', { environment: { KAFKA_CLUSTER_ID: 'x' } });
+  match(warnings.join('\n'), /\(KAFKA_CLUSTER_ID\) .* is ignored; set CLUSTER_ID instead/);
+});
