@@ -7,6 +7,7 @@ import { warnOfOpenListeners } from './open_listeners.ts';
 import { DEFAULT_ORIGIN } from './origin.ts';
 import { invalidPair, parsePairs } from './pairs.ts';
 import type { Findings } from './problems.ts';
+import { MECHANISM_CLASSES } from './sasl_classes.ts';
 import { readListenerTls } from './tls_config.ts';
 import { InvalidValue } from './value.ts';
 import type { ConfigValues } from './values.ts';
@@ -170,41 +171,91 @@ function protocolOf(
     findings.error(
       values,
       'listener.security.protocol.map',
-      `has no security protocol for the listener ${name}; add ${advisedMapping(values, name, bound, protocols)}`,
+      `has no security protocol for the listener ${name}; ${advisedMapping(values, name, bound, protocols)}`,
     );
     return 'PLAINTEXT';
   }
   return protocol;
 }
 
-/**
- * Advises the protocol in the listener's name. Any other listener gets TLS if the node has some, and SASL likewise, because
- * less could leave a secured node open.
- */
+/** Says how to map the listener. A written map replaces the default, so advice for the default names all listeners in use. */
 function advisedMapping(
   values: ConfigValues,
   name: string,
   bound: readonly Endpoint[],
   protocols: ReadonlyMap<string, SecurityProtocol>,
 ): string {
-  if (securityProtocols.some((protocol) => protocol === name)) return `${name}:${name}`;
-  const others = securityProtocols.filter((protocol) =>
-    bound.some((endpoint) => (protocols.get(endpoint.name) ?? endpoint.name) === protocol),
-  );
+  const key = 'listener.security.protocol.map';
+  const own = bound.map((endpoint) => endpoint.name);
+  const controllers = values.list('controller.listener.names').map((controller) => controller.toUpperCase());
+  const isNamed = values.isWritten('inter.broker.listener.name') || values.isWritten('security.inter.broker.protocol');
+  const used = new Set([...own, ...controllers, ...(isNamed ? [interBrokerName(values)] : [])]);
+  const isWritten = values.isWritten(key);
+  const kept = new Map(protocols);
+  // Controllers have PLAINTEXT by default. A node with a listener of that name may already run so, and must still reach them.
+  if (!isWritten && !own.includes('PLAINTEXT')) for (const controller of controllers) kept.delete(controller);
+
+  const advised = (isWritten ? [name] : [...used]).map((listener) => advisedSecurity(values, listener, own, kept));
+  const pairs = advised.map(({ listener, protocol }) => `${listener}:${protocol}`).join(',');
+  const demands = advised
+    .filter(({ needsClientAuth }) => needsClientAuth)
+    .map(({ listener }) => `, and set ${prefixOf(listener)}ssl.client.auth=required`);
+  return `${isWritten ? 'add ' : `set ${key}=`}${pairs}${demands.join('')}`;
+}
+
+/**
+ * Advises the protocol that the listener has, or else that in its name. Any other listener gets TLS if the node has some,
+ * and SASL likewise, because less could leave a secured node open.
+ *
+ * @param own the names of this node's listeners
+ */
+function advisedSecurity(
+  values: ConfigValues,
+  listener: string,
+  own: readonly string[],
+  protocols: ReadonlyMap<string, SecurityProtocol>,
+): { listener: string; protocol: SecurityProtocol; needsClientAuth?: boolean } {
+  const knownOf = (name: string): SecurityProtocol | undefined =>
+    protocols.get(name) ?? securityProtocols.find((protocol) => protocol === name);
+  const known = knownOf(listener);
+  if (known !== undefined) return { listener, protocol: known };
+  const others = own.flatMap((name) => knownOf(name) ?? []);
+  const unmapped = [listener, ...own.filter((name) => knownOf(name) === undefined)];
   const written = [...values.all()].filter(({ text, origin }) => text && origin !== DEFAULT_ORIGIN);
   const texts = new Map(written.map(({ key, text }) => [key.name.toLowerCase(), text!.toLowerCase()]));
-  const prefixOf = (listener: string): string => `listener.name.${listener.toLowerCase()}.`;
-  const textOf = (key: string, listener = name): string | undefined =>
-    texts.get(prefixOf(listener) + key) ?? texts.get(key);
-  const hasKeys = (textOf('ssl.keystore.location') ?? textOf('ssl.keystore.key')) !== undefined;
-  const hasTls = hasKeys || others.some((protocol) => protocol.endsWith('SSL'));
-  if (textOf('sasl.enabled.mechanisms') !== undefined || others.some((protocol) => protocol.startsWith('SASL'))) {
-    return `${name}:${hasTls ? 'SASL_SSL' : 'SASL_PLAINTEXT'}`;
+  const textOf = (key: string, name: string): string | undefined => texts.get(prefixOf(name) + key) ?? texts.get(key);
+  const isSet = (key: string): boolean => unmapped.some((name) => textOf(key, name) !== undefined);
+  const hasTls = KEYS_OF_TLS.some(isSet) || others.some((protocol) => protocol.endsWith('SSL'));
+  if (KEYS_OF_SASL.some(isSet) || others.some((protocol) => protocol.startsWith('SASL'))) {
+    return { listener, protocol: hasTls ? 'SASL_SSL' : 'SASL_PLAINTEXT' };
   }
-  if (!hasTls) return `${name}:PLAINTEXT`;
-  const demandsCertificates = (listener: string): boolean => textOf('ssl.client.auth', listener) === 'required';
-  const isWeakest = !demandsCertificates(name) && bound.some((endpoint) => demandsCertificates(endpoint.name));
-  return `${name}:SSL${isWeakest ? `, and set ${prefixOf(name)}ssl.client.auth=required` : ''}`;
+  if (!hasTls) return { listener, protocol: 'PLAINTEXT' };
+  const demandsCertificates = (name: string): boolean => textOf('ssl.client.auth', name) === 'required';
+  return {
+    listener,
+    protocol: 'SSL',
+    needsClientAuth: !demandsCertificates(listener) && own.some(demandsCertificates),
+  };
+}
+
+const KEYS_OF_TLS = ['ssl.keystore.location', 'ssl.keystore.key'];
+
+/** Kerberos is the default mechanism, so a node can have logins without `sasl.enabled.mechanisms`. */
+const KEYS_OF_SASL = [
+  'sasl.enabled.mechanisms',
+  'sasl.kerberos.service.name',
+  'sasl.mechanism.inter.broker.protocol',
+  'sasl.mechanism.controller.protocol',
+  ...MECHANISM_CLASSES.keys().map((mechanism) => `${mechanism.toLowerCase()}.sasl.jaas.config`),
+];
+
+function prefixOf(listener: string): string {
+  return `listener.name.${listener.toLowerCase()}.`;
+}
+
+function interBrokerName(values: ConfigValues): string {
+  const name = values.textOrNull('inter.broker.listener.name') ?? values.text('security.inter.broker.protocol');
+  return name.toUpperCase();
 }
 
 /** Two listeners may share a port only as a pair of an IPv4 and an IPv6 address (KIP-797). */
@@ -304,7 +355,7 @@ function findInterBrokerListener(
   if (written !== null && values.isWritten('security.inter.broker.protocol')) {
     findings.error(values, key, 'must not be set together with security.inter.broker.protocol');
   }
-  const wanted = (written ?? values.text('security.inter.broker.protocol')).toUpperCase();
+  const wanted = interBrokerName(values);
   if (written !== null && !protocols.has(wanted)) {
     findings.error(values, key, `names ${wanted}, which is not in listener.security.protocol.map`);
     return wanted;

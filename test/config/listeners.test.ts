@@ -183,14 +183,14 @@ test('security protocols that cannot be served are errors, and never replaced by
   match(errors('listener.security.protocol.map=PLAINTEXT:SASL_SSL'), /TLS needs a certificate \(listener PLAINTEXT\)/);
   match(
     errors('listeners=CLIENTS://:1\ninter.broker.listener.name=CLIENTS'),
-    /has no security protocol for the listener CLIENTS; add CLIENTS:PLAINTEXT/,
+    /has no security protocol for the listener CLIENTS; set listener.security.protocol.map=CLIENTS:PLAINTEXT$/m,
   );
   match(errors('listener.security.protocol.map=PLAINTEXT:PLAIN'), /but contains 'PLAINTEXT:PLAIN'/);
 });
 
 test('the advice for a listener without a protocol does not open a secured node', () => {
   const both = 'listeners=SSL://:1,OTHER://:2\ninter.broker.listener.name=SSL';
-  match(errors(both), /for the listener OTHER; add OTHER:SSL\b/);
+  match(errors(both), /for the listener OTHER; set \S+=SSL:SSL,OTHER:SSL$/m);
   match(errors(`${both}\nlistener.security.protocol.map=OTHER:SASL_SSL`), /for the listener SSL; add SSL:SSL\b/);
   match(errors(`${both}\nlistener.security.protocol.map=SSL:SASL_SSL`), /for the listener OTHER; add OTHER:SASL_SSL/);
 });
@@ -203,16 +203,39 @@ test('the advice for a listener without a protocol combines the TLS and the logi
     [`${alone}ssl.keystore.location=a.pem\nsasl.enabled.mechanisms=PLAIN`, 'SASL_SSL'],
     [`${alone}listener.name.other.ssl.keystore.location=a.pem`, 'SSL'],
     [`${alone}listener.name.other.sasl.enabled.mechanisms=PLAIN`, 'SASL_PLAINTEXT'],
+    [`${alone}listener.name.other.gssapi.sasl.jaas.config=hush`, 'SASL_PLAINTEXT'],
+    [`${alone}sasl.kerberos.service.name=kafka`, 'SASL_PLAINTEXT'],
+    ['listeners=A://:1,OTHER://:2\nlistener.name.a.ssl.keystore.location=a.pem', 'SSL'],
     [`${alone}listener.name.http.ssl.keystore.location=a.pem\nssl.keystore.location=`, 'PLAINTEXT'],
   ] as const) {
-    match(errors(lines), new RegExp(`; add OTHER:${protocol}$`, 'm'));
+    match(errors(lines), new RegExp(`[=,]OTHER:${protocol}$`, 'm'));
   }
 });
 
 test('the advice for a listener without a protocol asks for certificates if another listener does', () => {
   const lines = 'listeners=SSL://:1,OTHER://:2\nlistener.name.ssl.ssl.client.auth=required';
-  match(errors(lines), /add OTHER:SSL, and set listener.name.other.ssl.client.auth=required$/m);
-  match(errors(`${lines}\nssl.client.auth=required`), /add OTHER:SSL$/m);
+  match(errors(lines), /,OTHER:SSL, and set listener.name.other.ssl.client.auth=required$/m);
+  match(errors(`${lines}\nssl.client.auth=required`), /,OTHER:SSL$/m);
+});
+
+test('the advice for the default map is a whole value, with which the node starts', () => {
+  const quorum = 'node.id=1\ncontroller.listener.names=C\ncontroller.quorum.voters=1@localhost:3\n';
+  const keys = 'ssl.keystore.location=a.jks\n';
+  const both = `${quorum}process.roles=broker,controller\n`;
+  for (const [lines, map] of [
+    [`${both}listeners=A://:1,B://:2,C://:3\ninter.broker.listener.name=A`, 'A:PLAINTEXT,B:PLAINTEXT,C:PLAINTEXT'],
+    [`${both}${keys}listeners=SSL://:1,C://:3\ninter.broker.listener.name=SSL`, 'SSL:SSL,C:SSL'],
+    [`${both}${keys}listeners=A://:1,C://:3\ninter.broker.listener.name=A`, 'A:SSL,C:SSL'],
+    [`${both}${keys}listeners=PLAINTEXT://:1,B://:2,C://:3`, 'PLAINTEXT:PLAINTEXT,B:SSL,C:PLAINTEXT'],
+    [
+      `${quorum}${keys}node.id=2\nprocess.roles=broker\nlisteners=SSL://:1\nsecurity.inter.broker.protocol=SSL`,
+      'SSL:SSL,C:SSL',
+    ],
+  ] as const) {
+    const line = `listener.security.protocol.map=${map}`;
+    match(errors(lines), new RegExp(`; set ${line}$`, 'm'));
+    deepEqual(resolveFile(`${lines}\n${line}`).errors, []);
+  }
 });
 
 test('a listener can have its own connection limits', () => {
