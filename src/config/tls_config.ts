@@ -166,10 +166,17 @@ function readKeys(text: Text): KeySource | TlsProblem | null {
 
 function readTrust(text: Text): TrustSource | TlsProblem | null {
   const pemCertificates = text('ssl.truststore.certificates');
-  const file = readStoreFile(text, 'ssl.truststore');
   // The password shows that a store was meant. Without one, every public authority would be trusted.
-  if (pemCertificates === null && file === null && text('ssl.truststore.password') !== null) {
+  if (
+    pemCertificates === null &&
+    text('ssl.truststore.location') === null &&
+    text('ssl.truststore.password') !== null
+  ) {
     return new TlsProblem('ssl.truststore.password', 'needs ssl.truststore.location');
+  }
+  const file = readStoreFile(text, 'ssl.truststore');
+  if (file instanceof TlsProblem && file.key === 'ssl.truststore.password') {
+    return new TlsProblem(file.key, 'must not be set together with ssl.truststore.certificates');
   }
   if (pemCertificates === null || file instanceof TlsProblem) return file;
   if (file === null) return { pemCertificates };

@@ -85,6 +85,10 @@ test('configs that cannot protect as they say stop the start, and show no secret
       `${FILE}ssl.truststore.location=\nssl.truststore.type=PEM\nssl.truststore.password=hush`,
       /needs ssl\.truststore\.location/,
     ],
+    [
+      `${FILE}ssl.truststore.location=\nssl.truststore.certificates=hush\nssl.truststore.password=hush`,
+      /ssl\.truststore\.password = .* must not be set together with ssl\.truststore\.certificates/,
+    ],
     [`${FILE}ssl.keystore.type=PKCS11`, /must be one of JKS, PKCS12, PEM/],
     [`${FILE}ssl.enabled.protocols=TLSv1.1`, /must contain TLSv1\.2 or TLSv1\.3/],
     [`${FILE}ssl.endpoint.identification.algorithm=ldaps`, /must be https/],
