@@ -87,7 +87,9 @@ export function resolveListeners(
     if (!bound.some((endpoint) => endpoint.name === name)) protocolOf(values, name, bound, protocols, findings);
   }
   const interBrokerListener = findInterBrokerListener(values, listeners, protocols, roles, findings);
-  const known = { listeners, protocols, controllerListener: controllers[0] ?? '', interBrokerListener };
+  // The map of a node that is only a controller can lack the listener that `security.inter.broker.protocol` names.
+  const ofLinks = new Map([...securityProtocols.map((protocol) => [protocol, protocol] as const), ...protocols]);
+  const known = { listeners, protocols: ofLinks, controllerListener: controllers[0] ?? '', interBrokerListener };
   const links = readLinks(values, roles, known, sasl, findings);
   if (findings.errors.length > errorsBefore) return null;
   return { listeners: listeners.map((listener) => withoutUnusedLogins(listener, links)), interBrokerListener, links };

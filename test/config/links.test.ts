@@ -22,3 +22,8 @@ test('a controller whose settings for brokers are faulty starts, and says what i
   const repaired = resolveFile(`${named}sasl.jaas.config=${module};`);
   deepEqual([repaired.node!.links.toBrokers.login?.name, repaired.warnings], ['PLAIN', []]);
 });
+
+test('a controller connects to brokers with security.inter.broker.protocol, even if its map lacks that listener', () => {
+  const { node } = resolveFile(`${CONTROLLER}security.inter.broker.protocol=SSL`);
+  equal(node!.links.toBrokers.tls?.listener, 'SSL');
+});
