@@ -192,7 +192,7 @@ export class ConsumerGroups {
     const refusal = this.members.admit(group, request, reported, client, mayOust);
     if (refusal !== null) return refusal;
     const old = group.members.get(memberId);
-    const member = memberAfter(old, request, client);
+    const member = memberAfter(request, client, old);
     // After a failure, a client sends a complete heartbeat that repeats its former report.
     const mayBeRepeated = !isJoining && isComplete(request);
     if (mayBeRepeated && this.#dropped.isInDoubt(group, memberId, member, reported)) return DROPPED_UNCONFIRMED;

@@ -11,7 +11,7 @@ import type { ConsumerMember } from './consumer_records.ts';
 import { expressionOf, isSameSubscription } from './subscription.ts';
 
 /** Returns the member as it is after a heartbeat. */
-export function memberAfter(old: ConsumerMember | undefined, request: Heartbeat, client: Client): ConsumerMember {
+export function memberAfter(request: Heartbeat, client: Client, old: ConsumerMember | undefined): ConsumerMember {
   // A member that joins without a rack, an assignor or an expression has none, whatever its former self had.
   const kept = request.memberEpoch === MemberEpoch.joining ? undefined : old;
   const { subscribedTopicNames: names, rebalanceTimeoutMs } = request;
