@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 
 import type { HangingPage, HangingTransaction, Transaction } from '../../admin/shapes/transactions.ts';
-import { unreadableWarnings } from '../../admin/topic_words.ts';
+import { FENCING_CAUTIONS, unreadableWarnings } from '../../admin/transaction_words.ts';
 import { Change } from '../parts/change.tsx';
 import { Opens } from '../parts/dialog.tsx';
 import { Badge, Empty, Tabs, View } from '../parts/layout.tsx';
@@ -126,8 +126,9 @@ function Abort({ id, startedMs }: Transaction): VNode {
       done={`Aborted the transaction of ${id}`}
     >
       <p>Its records will never be committed. Its producer is fenced, and has to start again.</p>
-      <p>If it is a Flink job, restore it instead: an abort can lose records of its last checkpoint.</p>
-      <p>If it is a listener of Spring Kafka, stop it first: otherwise it can skip the records that it has fetched.</p>
+      {FENCING_CAUTIONS.map((caution) => (
+        <p>{caution}</p>
+      ))}
     </Change>
   );
 }

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { AdminError, beforeChange } from '../../admin/admin_error.ts';
 import { abortHanging, findHanging, hangingAt } from '../../admin/hanging_transactions.ts';
 import type { HangingTransaction, Transaction, TransactionStart } from '../../admin/shapes/transactions.ts';
-import { unreadableWarnings } from '../../admin/topic_words.ts';
+import { FENCING_CAUTIONS, unreadableWarnings } from '../../admin/transaction_words.ts';
 import { abortTransaction, describeTransaction, listTransactions, openTransaction } from '../../admin/transactions.ts';
 import { durationText } from '../../base/figures.ts';
 import { visibleText } from '../../base/visible_text.ts';
@@ -59,7 +59,7 @@ export function addFindHanging(noun: Command, context: CommandContext): void {
         const scope = topic === undefined ? ' in the topics that you may describe' : '';
         const none = warnings.length === 0 ? `Found no hanging transaction${scope}.` : '';
         const text = listing(facts.items, HANGING_COLUMNS, none);
-        const note = `${CAUTION}To end one: millrace transaction abort --topic TOPIC --partition NUMBER --start-offset OFFSET\n`;
+        const note = `${HANGING_CAUTION}To end one: millrace transaction abort --topic TOPIC --partition NUMBER --start-offset OFFSET\n`;
         return {
           text,
           facts,
@@ -91,7 +91,7 @@ export function addAbort(noun: Command, context: CommandContext): void {
           const open = await beforeChange(openTransaction(cluster, id), 'Write on the transactional id');
           await session.confirm(
             'Abort this transaction, and fence its producer?',
-            transactionText(open) + FENCING_CAUTION,
+            `${transactionText(open)}${FENCING_CAUTIONS.join('\n')}\n`,
           );
           return {
             facts: await abortTransaction(cluster, open),
@@ -105,7 +105,7 @@ export function addAbort(noun: Command, context: CommandContext): void {
         const hanging = await beforeChange(hangingAt(cluster, start), 'Alter on the cluster');
         await session.confirm(
           'Abort this transaction in this partition?',
-          listing([hanging], HANGING_COLUMNS, '') + CAUTION,
+          listing([hanging], HANGING_COLUMNS, '') + HANGING_CAUTION,
         );
         return {
           facts: await abortHanging(cluster, hanging),
@@ -123,14 +123,11 @@ function ageText(sinceMs: number | null): string {
   return durationText(sinceMs === null || sinceMs < 0 ? null : Math.max(0, Date.now() - sinceMs));
 }
 
-const CAUTION =
+const HANGING_CAUTION =
   'A transaction also seems to hang if you may not describe its transactional id.\n' +
   'It may be committed in other partitions, if its marker was lost or Apache Kafka has skipped it.\n' +
   "In that case, first read its records with 'millrace consume --uncommitted', and write them again.\n" +
   "In __consumer_offsets, the abort drops its offsets; 'millrace group reset' sets them again.\n";
-const FENCING_CAUTION =
-  'If the producer is a Flink job, restore it instead: an abort can lose records of its last checkpoint.\n' +
-  'If it is a listener of Spring Kafka, stop it first: otherwise it can skip the records that it has fetched.\n';
 const COLUMNS: readonly Column<Transaction>[] = [
   ['id', ({ id }) => id],
   ['state', ({ state }) => state],
