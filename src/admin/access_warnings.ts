@@ -1,4 +1,5 @@
 import { isWellFormedHost } from '../config/address.ts';
+import { SUBJECT_ADVICE, subjectMistake } from '../config/subject_spelling.ts';
 import { hasLostCharacters } from '../config/value.ts';
 import { implies } from './acl_words.ts';
 import type { Acl } from './shapes/acls.ts';
@@ -58,29 +59,19 @@ export function aclWarnings({
 
 /** Says why a principal is not the user that it seems to be. */
 function spellingWarnings(principal: string): string[] {
-  const warnings: string[] = [];
   if (/^user:/i.test(principal) && !principal.startsWith('User:')) {
-    warnings.push(`"${principal}" matches no user; write the type as User`);
-  } else if (LABELLED_SUBJECT.test(principal)) {
-    warnings.push(
-      `"${principal}" matches no certificate; leave out the label before the subject, and begin with User:`,
-    );
-  } else if (/^(?!\s*User:).*[:=]/.test(principal)) {
-    warnings.push(`"${principal}" matches no user; put User: in front of it`);
-  } else if (/^[^=]*[,;]|[,;]\s*User:|[^\\];/.test(principal)) {
-    warnings.push(`"${principal}" counts as one name; each user needs its own ACL`);
-  } else if (principal.startsWith('User:subject=')) {
-    warnings.push(`"${principal}" matches no certificate; leave out subject=, which OpenSSL prints before the name`);
-  } else if (/[^\\], +[A-Z]+ ?=|^User:[A-Z]+ =/.test(principal)) {
-    warnings.push(`"${principal}" matches no certificate, because of the spaces around , or =; ${SUBJECT_ADVICE}`);
-  } else if (LOGGED_COMMA.test(principal)) {
-    warnings.push(`"${principal}" matches no certificate; the log doubles each backslash, so write one before a comma`);
-  } else if (FOREIGN_SUBJECT.test(principal) || OPENSSL_SPELLING.test(principal)) {
-    warnings.push(`"${principal}" matches no certificate; write its subject as the audit log shows it`);
-  } else if (QUOTE_OR_VARIABLE.test(principal) || principal.startsWith('User:User:')) {
-    warnings.push(`the name in ${principal} counts letter by letter; leave out quotes, variables and a second User:`);
+    return [`"${principal}" matches no user; write the type as User`];
   }
-  return warnings;
+  const mistake = subjectMistake(principal);
+  if (mistake !== null) return [`"${principal}" ${mistake}`];
+  if (/^(?!\s*User:).*[:=]/.test(principal)) return [`"${principal}" matches no user; put User: in front of it`];
+  if (/^[^=]*[,;]|[,;]\s*User:|[^\\];/.test(principal)) {
+    return [`"${principal}" counts as one name; each user needs its own ACL`];
+  }
+  if (QUOTE_OR_VARIABLE.test(principal) || principal.startsWith('User:User:')) {
+    return [`the name in ${principal} counts letter by letter; leave out quotes, variables and a second User:`];
+  }
+  return [];
 }
 
 /** Warns of a subject in the order that OpenSSL prints by default. It is only a doubt, because some subjects have that order. */
@@ -125,17 +116,8 @@ const OPERATIONS_OF: Readonly<Record<Acl['resourceType'], readonly Acl['operatio
   user: ['create-tokens', 'describe-tokens'],
 };
 
-const SUBJECT_ADVICE = "write what 'openssl x509 -noout -subject -nameopt RFC2253 -in FILE' prints after subject=";
 const OUTER_SPACE = /^(?:User:)?\s|\s$/;
 const QUOTE_OR_VARIABLE = /^(?:User:)?["'‘“„$]|\$[{(A-Z]/;
-/** A subject as OpenSSL or Windows prints it. Java spells these attributes otherwise. */
-const FOREIGN_SUBJECT = /^User:\/\w+=|[:,](?:emailAddress|serialNumber|postalCode|title|E|S|SN|GN)=/i;
-/** Even with `-nameopt RFC2253`, OpenSSL escapes the bytes beyond ASCII, and has names for more attributes than Java has. */
-const OPENSSL_SPELLING = /^[^=]*=.*\\[C-F][\dA-F]\\[89AB][\dA-F]|^(?=.*[:,+]CN=)(?:User:|.*[^\\][,+])[a-z][A-Za-z]*=/;
-/** A line of `keytool -list -v` or `openssl x509 -text`. */
-const LABELLED_SUBJECT = /^(?:User:)?\s*(?:Owner|Subject): +\w+ ?=/;
-/** An escaped comma as the log quotes it. In a subject, an attribute would have to follow. */
-const LOGGED_COMMA = /[^\\]\\\\,(?![\w.]+=)/;
 const PADDED_OCTET = /^(?:\d+\.)*0\d[\d.]*$/;
 /** `0.0.0.0` and `::` stand for all addresses in a listener, but for none in an ACL. */
 const UNSPECIFIED = /^[0.:]+$/;

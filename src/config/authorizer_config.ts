@@ -1,5 +1,6 @@
 import type { Findings } from './problems.ts';
 import { NODE_PRINCIPAL } from './secure_config.ts';
+import { subjectMistake } from './subject_spelling.ts';
 import type { ConfigValues } from './values.ts';
 
 /** How clients are authorized by ACLs. */
@@ -48,11 +49,10 @@ export function readAuthorizer(values: ConfigValues, findings: Findings): Author
     );
   } else if (superUsers.some((user) => /,\s*User:/.test(user))) {
     findings.warn(values, 'super.users', 'has a comma between two users, which makes them one name; use a semicolon');
-  } else if (superUsers.some((user) => /[^\\], +[A-Z]+ ?=/.test(user))) {
-    const remark = 'has a space after a comma, which the subject of a certificate never has; write CN=a,O=b';
-    findings.warn(values, 'super.users', remark);
-  } else if (superUsers.some((user) => user.startsWith('User:subject='))) {
-    findings.warn(values, 'super.users', 'has subject=, which OpenSSL prints before the name; leave it out');
+  } else {
+    for (const mistake of new Set(superUsers.map(subjectMistake))) {
+      if (mistake !== null) findings.warn(values, 'super.users', `has a principal that ${mistake}`);
+    }
   }
   const early = values.listOrNull('early.start.listeners') ?? values.list('controller.listener.names');
   return {

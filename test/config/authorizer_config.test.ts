@@ -30,6 +30,21 @@ test('super users are separated by semicolons, so that they can be the names of 
   for (const user of ['user:a', 'User: a']) match(warningsOf(AUTHORIZER, `super.users=${user}`), /write User:NAME/);
 });
 
+test('a super user that is spelled as keytool or OpenSSL prints it causes the same warning as in an ACL', () => {
+  for (const [user, advice] of [
+    ['User:CN=a, O=b', /because of the spaces/],
+    ['User:CN = a', /because of the spaces/],
+    ['User:subject=CN=a,O=b', /leave out subject=/],
+    ['Owner: CN=a', /leave out the label/],
+    ['User:/O=b/CN=a', /as the audit log shows it/],
+    ['User:emailAddress=a@b,CN=a', /as the audit log shows it/],
+  ] as const) {
+    const warnings = warningsOf(AUTHORIZER, `super.users=User:admin;${user}`);
+    match(warnings, /^super.users .* has a principal that matches no certificate/);
+    match(warnings, advice);
+  }
+});
+
 test('an authorizer that cannot be loaded stops the start, and super users without one are warned of', () => {
   match(errorsOf('authorizer.class.name=com.example.Authorizer'), /must be .*StandardAuthorizer or empty/);
   match(warningsOf('super.users=User:a'), /protects nothing until you set authorizer.class.name=/);

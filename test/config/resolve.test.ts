@@ -1,6 +1,5 @@
 import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import { test } from 'node:test';
-import { STANDARD_AUTHORIZER } from '../../src/config/authorizer_config.ts';
 import fc from 'fast-check';
 import { shownUrl } from '../../src/config/oauth_endpoint.ts';
 import { UnreadableFile, type SecretSource } from '../../src/config/secrets.ts';
@@ -186,14 +185,6 @@ test('a reference that is not replaced causes a warning, which shows nothing of 
     `broker.rack = a-\${env:RACK} (KAFKA_BROKER_RACK) ${slip}`,
     `delegation.token.secret.key = ****** (KAFKA_DELEGATION_TOKEN_SECRET_KEY) ${slip}`,
   ]);
-});
-
-test('a super user that is spelled as keytool or OpenSSL prints it causes a warning', () => {
-  const warningsOf = (user: string): string =>
-    resolveFile(`authorizer.class.name=${STANDARD_AUTHORIZER}\nsuper.users=User:${user}`).warnings.join();
-  match(warningsOf('CN=a, O=b'), /has a space after a comma/);
-  equal(warningsOf('CN=a,O=b').includes('has a space'), false);
-  match(warningsOf('subject=CN=a,O=b'), /has subject=, which OpenSSL prints/);
 });
 
 test('repeated keys and keys without effect cause one warning each', () => {
