@@ -11,7 +11,7 @@ import type { GroupMetadataValue } from '../../protocol/schema/group_coordinator
 import { BulkWrites } from '../bulk_writes.ts';
 import type { CoordinatorContext } from '../coordinator_kind.ts';
 import type { CoordinatorState, Settled } from '../coordinator_state.ts';
-import { RejectionLog } from '../rejection_log.ts';
+import { ClientWarnings } from '../client_warnings.ts';
 import type { CoordinatorRow, GroupTally, Survey, Surveying } from '../survey.ts';
 import type { TimeShare } from '../time_share.ts';
 import { GroupAdministration } from './administration.ts';
@@ -93,7 +93,7 @@ export class GroupCoordinator implements CoordinatorState<GroupRecord> {
     const bulk = (this.#bulk = new BulkWrites(options.steps, records));
     this.#options = options;
     this.#rebalances = rebalances;
-    const rejections = new RejectionLog(clock, log, 'group');
+    const warnings = new ClientWarnings(clock, log, 'group');
     const parts = {
       ...options,
       ...config,
@@ -101,7 +101,7 @@ export class GroupCoordinator implements CoordinatorState<GroupRecord> {
       groups,
       writes: new GroupWrites(records, options.stalls, account),
       rebalances,
-      rejections,
+      warnings,
       offsets,
       transactional,
       deletedTopics,

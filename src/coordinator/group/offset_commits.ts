@@ -9,7 +9,7 @@ import { storageErrorForClient } from '../client_errors.ts';
 import type { Client } from '../coordinator_kind.ts';
 import type { RecordSink } from '../coordinator_state.ts';
 import { textBytes } from '../memory_budget.ts';
-import type { RejectionLog } from '../rejection_log.ts';
+import type { ClientWarnings } from '../client_warnings.ts';
 import { isTooLarge } from '../record_writer.ts';
 import type { GroupTally } from '../survey.ts';
 import type { AssignedGroup } from './assigned/assigned_group.ts';
@@ -37,7 +37,7 @@ export interface OffsetCommitsOptions {
   readonly account: GroupAccount;
   readonly groups: GroupRegistry;
   readonly rebalances: Rebalances;
-  readonly rejections: RejectionLog;
+  readonly warnings: ClientWarnings;
   readonly offsets: CommittedOffsets;
   readonly transactional: TransactionalOffsets;
   readonly tally: GroupTally;
@@ -164,7 +164,7 @@ export class OffsetCommits {
     expiryTimeMs: number,
     isTransactional: boolean,
   ): readonly OffsetRecord[] | ErrorCode {
-    const { account, metadataCharactersMax, rejections } = this.#options;
+    const { account, metadataCharactersMax, warnings } = this.#options;
     const { groupId } = request;
     const toWrite: OffsetRecord[] = [];
     let space = account.spaceForOffsets;
@@ -203,7 +203,7 @@ export class OffsetCommits {
     }
     if (isOverBudget) account.rejected(groupId);
     if (hasLongMetadata) {
-      rejections.rejected(groupId, client, 'offsets were refused: their metadata exceeds offset.metadata.max.bytes');
+      warnings.warn(groupId, client, 'offsets were refused: their metadata exceeds offset.metadata.max.bytes');
     }
     if (toWrite.length === 0) return ErrorCode.NONE;
     // Transactions always drop repeated partitions, because each would cost a search of the pending offsets.
@@ -217,7 +217,7 @@ export class OffsetCommits {
     client: Client,
     isTransactional: boolean,
   ): ErrorCode {
-    const { account, groups, rejections } = this.#options;
+    const { account, groups, warnings } = this.#options;
     const { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch: generation } = request;
     const group = groups.get(groupId);
     if (group === undefined) {
@@ -238,7 +238,7 @@ export class OffsetCommits {
       if (isTransactional) return ErrorCode.NONE;
       const message =
         'offsets were refused: the client is not a member of the group; stop the members first, or use another group.id';
-      rejections.rejected(groupId, client, message, { members: group.members.size });
+      warnings.warn(groupId, client, message, { members: group.members.size });
       return ErrorCode.UNKNOWN_MEMBER_ID;
     }
     return group.type === 'classic'
@@ -266,7 +266,7 @@ export class OffsetCommits {
     const errorCode = ownershipError(group, memberId, epoch, knownPartitions(request, partitions), isTransactional);
     // The client only hears that its epoch is wrong, and no new epoch helps it.
     if (errorCode !== ErrorCode.NONE && epochError(group, memberId, epoch) === ErrorCode.NONE) {
-      this.#options.rejections.rejected(group.id, client, NOT_ASSIGNED);
+      this.#options.warnings.warn(group.id, client, NOT_ASSIGNED);
     }
     return errorCode;
   }

@@ -1,21 +1,21 @@
 import { ErrorCode } from '../../protocol/errors.ts';
 import type { Client } from '../coordinator_kind.ts';
-import { RejectionLog } from '../rejection_log.ts';
+import { ClientWarnings } from '../client_warnings.ts';
 import type { TransactionHost } from './transaction_host.ts';
 
 /** Logs what ends a producer. Its own error names neither the rival nor the limit, and often the wrong config. */
 export class ProducerReport {
   readonly #host: TransactionHost;
-  readonly #rejections: RejectionLog;
+  readonly #warnings: ClientWarnings;
 
   constructor(host: TransactionHost) {
     this.#host = host;
-    this.#rejections = new RejectionLog(host.clock, host.log, 'transactionalId');
+    this.#warnings = new ClientWarnings(host.clock, host.log, 'transactionalId');
   }
 
   badTimeout(id: string, client: Client, timeoutMs: number): void {
     const { timeoutMsMax } = this.#host.config;
-    this.#rejections.rejected(id, client, BAD_TIMEOUT, { timeoutMs, timeoutMsMax });
+    this.#warnings.warn(id, client, BAD_TIMEOUT, { timeoutMs, timeoutMsMax });
   }
 
   /** Logs that `client` has started, and has aborted the transaction of its predecessor. */
@@ -25,8 +25,8 @@ export class ProducerReport {
 
   /** Logs the result of a request if the producer cannot go on after it. */
   answered(id: string, client: Client, errorCode: ErrorCode): void {
-    if (errorCode === ErrorCode.PRODUCER_FENCED) this.#rejections.rejected(id, client, FENCED);
-    else if (errorCode === ErrorCode.INVALID_PRODUCER_ID_MAPPING) this.#rejections.rejected(id, client, FORGOTTEN);
+    if (errorCode === ErrorCode.PRODUCER_FENCED) this.#warnings.warn(id, client, FENCED);
+    else if (errorCode === ErrorCode.INVALID_PRODUCER_ID_MAPPING) this.#warnings.warn(id, client, FORGOTTEN);
   }
 
   /**
@@ -34,7 +34,7 @@ export class ProducerReport {
    * its client, when it aborts. A producer whose id is forgotten sends nothing more, so it is logged now.
    */
   answeredLeader(id: string, errorCode: ErrorCode): void {
-    if (errorCode === ErrorCode.INVALID_PRODUCER_ID_MAPPING) this.#rejections.rejected(id, UNKNOWN_CLIENT, FORGOTTEN);
+    if (errorCode === ErrorCode.INVALID_PRODUCER_ID_MAPPING) this.#warnings.warn(id, UNKNOWN_CLIENT, FORGOTTEN);
   }
 }
 

@@ -2,7 +2,7 @@ import type { Log } from '../../../port/log.ts';
 import { ErrorCode } from '../../../protocol/errors.ts';
 import type { Client } from '../../coordinator_kind.ts';
 import { textBytes } from '../../memory_budget.ts';
-import type { RejectionLog } from '../../rejection_log.ts';
+import type { ClientWarnings } from '../../client_warnings.ts';
 import type { GroupTally } from '../../survey.ts';
 import type { GroupRecord } from '../group_records.ts';
 import { RebalanceHistory, rebalanceOf, type Cause, type Rebalance } from '../rebalance_history.ts';
@@ -36,7 +36,7 @@ import { Targets, type TargetsOptions } from './targets.ts';
 
 export interface MembersOptions extends SessionsOptions, TargetsOptions {
   readonly log: Log;
-  readonly rejections: RejectionLog;
+  readonly warnings: ClientWarnings;
   readonly tally: GroupTally;
 }
 
@@ -88,7 +88,7 @@ export class Members<Member extends AssignedMember, Group extends AssignedGroup<
    */
   admit(group: Group, claim: Claim, reported: Reported, client: Client, mayOust = false): Rejection | null {
     const { memberId, memberEpoch, instanceId } = claim;
-    const { rejections } = this.#options;
+    const { warnings } = this.#options;
     if (memberEpoch !== MemberEpoch.joining) {
       const failure = checkMember(group, claim) ?? checkEpoch(group, claim, reported);
       if (failure !== null || reported !== null) return failure;
@@ -100,12 +100,12 @@ export class Members<Member extends AssignedMember, Group extends AssignedGroup<
       const isReleased = mayOust || group.currentOf(formerId).epoch === MemberEpoch.away;
       if (isReleased && !isKnown) return this.#replace(group, formerId, memberId);
       const why = 'another member has its group.instance.id, and keeps it until it stops or its session times out';
-      rejections.rejected(group.id, client, `a member was refused: ${why}`, { instance: instanceId, other: formerId });
+      warnings.warn(group.id, client, `a member was refused: ${why}`, { instance: instanceId, other: formerId });
       return rejection(ErrorCode.UNRELEASED_INSTANCE_ID, `This member cannot join: ${why}.`);
     }
     const { membersMax } = this.#rules.settings(group.id);
     if (isKnown || group.members.size < membersMax) return null;
-    return fullGroup(rejections, group, client, membersMax);
+    return fullGroup(warnings, group, client, membersMax);
   }
 
   /**

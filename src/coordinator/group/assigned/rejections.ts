@@ -1,6 +1,6 @@
 import { ErrorCode } from '../../../protocol/errors.ts';
 import type { Client } from '../../coordinator_kind.ts';
-import type { RejectionLog } from '../../rejection_log.ts';
+import type { ClientWarnings } from '../../client_warnings.ts';
 import type { GroupAccount } from '../group_budget.ts';
 import type { AssignedType } from './record_kind.ts';
 
@@ -40,12 +40,12 @@ export function lackOfMemory(account: GroupAccount, groupId: string): Rejection 
 
 /** Logs that a group is full, and returns the rejection for the member. */
 export function fullGroup(
-  rejections: RejectionLog,
+  warnings: ClientWarnings,
   group: { readonly id: string; readonly type: AssignedType },
   client: Client,
   membersMax: number,
 ): Rejection {
   const key = `group.${group.type}.max.size`;
-  rejections.rejected(group.id, client, `a member was refused: its group has ${key} members`);
+  warnings.warn(group.id, client, `a member was refused: its group has ${key} members`);
   return rejection(ErrorCode.GROUP_MAX_SIZE_REACHED, `The group is full: ${key} is ${membersMax}.`);
 }

@@ -9,7 +9,7 @@ import { storageErrorForClient } from '../../client_errors.ts';
 import type { Client } from '../../coordinator_kind.ts';
 import type { RecordSink } from '../../coordinator_state.ts';
 import { textBytes } from '../../memory_budget.ts';
-import type { RejectionLog } from '../../rejection_log.ts';
+import type { ClientWarnings } from '../../client_warnings.ts';
 import type { AssignedGroup } from '../assigned/assigned_group.ts';
 import type { ClassicGroup } from './classic_group.ts';
 import {
@@ -44,7 +44,7 @@ export interface JoiningOptions {
   readonly groups: GroupRegistry;
   readonly mixed: MixedGroups;
   readonly rebalances: Rebalances;
-  readonly rejections: RejectionLog;
+  readonly warnings: ClientWarnings;
   /** `group.max.size` */
   readonly membersMax: number;
   /** `group.min.session.timeout.ms` and `group.max.session.timeout.ms` */
@@ -64,7 +64,7 @@ export class Joining {
   }
 
   join(request: JoinGroupRequest, client: Client, answer: Answer): void {
-    const { groups, mixed, sessionTimeoutMsMin, sessionTimeoutMsMax, rejections } = this.#options;
+    const { groups, mixed, sessionTimeoutMsMin, sessionTimeoutMsMax, warnings } = this.#options;
     const { groupId, memberId, sessionTimeoutMs, groupInstanceId } = request;
     const reject = (errorCode: ErrorCode, id: string): void => answer(joinRejection(errorCode, id));
     if (groupId === '' || !fitsInRecord(groupId)) return reject(ErrorCode.INVALID_GROUP_ID, memberId);
@@ -72,7 +72,7 @@ export class Joining {
     if (sessionTimeoutMs < sessionTimeoutMsMin || sessionTimeoutMs > sessionTimeoutMsMax) {
       const message =
         'a consumer was refused: session.timeout.ms must be between group.min.session.timeout.ms and group.max.session.timeout.ms';
-      rejections.rejected(groupId, client, message, { sessionTimeoutMs });
+      warnings.warn(groupId, client, message, { sessionTimeoutMs });
       return reject(ErrorCode.INVALID_SESSION_TIMEOUT, memberId);
     }
     if (groups.isShareGroup(groupId)) return reject(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, '');
@@ -86,7 +86,7 @@ export class Joining {
     }
     const message =
       'a classic member was refused: stop all members with group.protocol=streams first, or use another id';
-    rejections.rejected(groupId, client, message);
+    warnings.warn(groupId, client, message);
     reject(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, '');
   }
 
@@ -97,7 +97,7 @@ export class Joining {
 
   /** @param present the group that has the id now. If it is of another type, it has no members. */
   #joinClassic(present: Group | undefined, request: JoinGroupRequest, client: Client, answer: Answer): void {
-    const { groups, clock, rebalances, rejections } = this.#options;
+    const { groups, clock, rebalances, warnings } = this.#options;
     const { groupId, memberId, protocolType, protocols } = request;
     const reject = (errorCode: ErrorCode, id: string): void => answer(joinRejection(errorCode, id));
     const known = groups.classic(groupId);
@@ -107,13 +107,13 @@ export class Joining {
       known.forgetPromisedId(memberId);
       const member = known.members.get(memberId);
       if (member !== undefined) rebalances.removeMember(known, member);
-      rejections.rejected(groupId, client, 'a consumer was refused: its group has group.max.size members');
+      warnings.warn(groupId, client, 'a consumer was refused: its group has group.max.size members');
       reject(ErrorCode.GROUP_MAX_SIZE_REACHED, '');
       // The others may have waited only for this member.
       return rebalances.completeJoinIfReady(known);
     }
     if (!(known?.supports(protocolType, protocols) ?? (protocolType !== '' && protocols.length > 0))) {
-      rejections.rejected(groupId, client, NO_COMMON_STRATEGY, {
+      warnings.warn(groupId, client, NO_COMMON_STRATEGY, {
         strategies: protocols.map(({ name }) => name).join(', '),
         ofMembers: known?.commonProtocols().join(', ') ?? '',
       });

@@ -156,11 +156,11 @@ export class ConsumerGroups {
 
   /** Comes before the group is created or converted, so that a bad request changes nothing. */
   #check(request: Heartbeat, client: Client): Rejection | null {
-    const { cluster, groups, rejections } = this.#options;
+    const { cluster, groups, warnings } = this.#options;
     const invalid = checkHeartbeat(request, client, cluster);
     // librdkafka does not show the message.
     if (invalid?.errorCode === ErrorCode.UNSUPPORTED_ASSIGNOR) {
-      rejections.rejected(request.groupId, client, 'a member was refused for its assignor', {
+      warnings.warn(request.groupId, client, 'a member was refused for its assignor', {
         why: invalid.errorMessage,
       });
     }

@@ -2,7 +2,7 @@ import type { ClientIdentity } from '../../../calls/call_header.ts';
 import { NO_COMPILER, type Pattern, type Patterns } from '../../../port/patterns.ts';
 import { ErrorCode } from '../../../protocol/errors.ts';
 import type { Client } from '../../coordinator_kind.ts';
-import type { RejectionLog } from '../../rejection_log.ts';
+import type { ClientWarnings } from '../../client_warnings.ts';
 import type { Work } from '../../step_queue.ts';
 import type { TimeShare } from '../../time_share.ts';
 import { rejection, type Rejection } from '../assigned/rejections.ts';
@@ -19,7 +19,7 @@ export interface ExpressionsOptions extends TargetsOptions {
   readonly patterns: Patterns;
   /** Compiling one expression took up to 150 ms, and each heartbeat can bring another. */
   readonly compiling: TimeShare;
-  readonly rejections: RejectionLog;
+  readonly warnings: ClientWarnings;
 }
 
 /** The last search for the topics of one expression of a group, and what it began with. */
@@ -62,7 +62,7 @@ export class Expressions {
     const pattern = this.#compile(expression);
     if (typeof pattern !== 'string') return null;
     // librdkafka 2.12 does not show this error, and waits for ever.
-    this.#options.rejections.rejected(groupId, client, REFUSED, { why: pattern });
+    this.#options.warnings.warn(groupId, client, REFUSED, { why: pattern });
     if (pattern === NO_COMPILER) return BUSY;
     return rejection(
       ErrorCode.INVALID_REGULAR_EXPRESSION,
@@ -153,13 +153,13 @@ export class Expressions {
   }
 
   *#search(search: Search, client: Client): Work<void> {
-    const { cluster, rejections } = this.#options;
+    const { cluster, warnings } = this.#options;
     const { group, expression } = search;
     const version = cluster.metadataOffset;
     const pattern = this.#compile(expression);
     if (pattern === NO_COMPILER) search.isOutdated = true;
     // Apache Kafka may have accepted it as the last coordinator.
-    if (typeof pattern === 'string') return rejections.rejected(group.id, client, UNUSABLE, { why: pattern });
+    if (typeof pattern === 'string') return warnings.warn(group.id, client, UNUSABLE, { why: pattern });
     if (!this.#charge(search, pattern.weight * INSTRUCTION_BYTES)) return;
     yield pattern.weight * UNITS_AN_INSTRUCTION;
     const { users, areAll } = yield* this.#usersOf(search);
@@ -181,7 +181,7 @@ export class Expressions {
         topics.add(topic);
       } else if (denied.length < users.length) {
         const { clientId, address, principal } = denied[0]!;
-        rejections.rejected(group.id, { clientId, clientHost: address }, UNEQUAL_RIGHTS, { topic, principal });
+        warnings.warn(group.id, { clientId, clientHost: address }, UNEQUAL_RIGHTS, { topic, principal });
       }
     }
     if (users.length === 0) return;

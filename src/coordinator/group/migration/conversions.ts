@@ -3,7 +3,7 @@ import type { Log } from '../../../port/log.ts';
 import { ErrorCode } from '../../../protocol/errors.ts';
 import type { Client } from '../../coordinator_kind.ts';
 import type { RecordSink } from '../../coordinator_state.ts';
-import type { RejectionLog } from '../../rejection_log.ts';
+import type { ClientWarnings } from '../../client_warnings.ts';
 import { partitionsOf } from '../assigned/assignment.ts';
 import type { GroupWrites } from '../assigned/group_writes.ts';
 import { assignedRecord, type AssignedRecord, type AssignedType } from '../assigned/record_kind.ts';
@@ -38,7 +38,7 @@ export interface ConversionsOptions extends UpgradeOptions {
   readonly account: GroupAccount;
   readonly groups: GroupRegistry;
   readonly rebalances: Rebalances;
-  readonly rejections: RejectionLog;
+  readonly warnings: ClientWarnings;
   /** Returns the sessions of consumer groups, which are created later. */
   readonly consumerSessions: () => Sessions<ConsumerGroup>;
   /** `group.max.size` */
@@ -105,10 +105,10 @@ export class Conversions {
    * @param canTellLeader whether the member of `cause` gets a response that makes it the leader without an assignment
    */
   downgradeIfDue(group: ConsumerGroup, cause: Cause, canTellLeader = false): void {
-    const { clock, groups, writes, rebalances, consumerSessions, rejections, membersMax } = this.#options;
+    const { clock, groups, writes, rebalances, consumerSessions, warnings, membersMax } = this.#options;
     if (!this.#isDowngradeDue(group)) return;
     if (group.members.size > membersMax) {
-      return rejections.rejected(group.id, { clientId: '', ...cause }, STAYS_CONSUMER_GROUP, {
+      return warnings.warn(group.id, { clientId: '', ...cause }, STAYS_CONSUMER_GROUP, {
         members: group.members.size,
       });
     }
@@ -163,13 +163,13 @@ export class Conversions {
   }
 
   #upgrade(group: ClassicGroup, client: Client, instanceId: string | null): Rejection | null {
-    const { clock, cluster, rejections } = this.#options;
+    const { clock, cluster, warnings } = this.#options;
     const { id, generation } = group;
     const obstacle = this.#obstacleToUpgrade(group);
     if (obstacle !== null) return this.#refuse('consumer', id, client, obstacle);
     const { membersMax } = cluster.consumerSettings(id);
     if (group.members.size === membersMax && (instanceId === null || group.idOfInstance(instanceId) === undefined)) {
-      return fullGroup(rejections, { id, type: 'consumer' }, client, membersMax);
+      return fullGroup(warnings, { id, type: 'consumer' }, client, membersMax);
     }
     const atMs = clock.monotonicMs();
     const last = this.#failedUpgrades.get(group);
@@ -266,7 +266,7 @@ export class Conversions {
 
   #refuse(type: AssignedType, groupId: string, client: Client, why: string): Rejection {
     const what = `group cannot change to the ${type} protocol: ${why}`;
-    this.#options.rejections.rejected(groupId, client, `a member was refused because its ${what}`);
+    this.#options.warnings.warn(groupId, client, `a member was refused because its ${what}`);
     return rejection(ErrorCode.GROUP_ID_NOT_FOUND, `The ${what}.`);
   }
 

@@ -5,7 +5,7 @@ import type { HeartbeatRequest } from '../../../protocol/schema/12_heartbeat.ts'
 import type { SyncGroupRequest } from '../../../protocol/schema/14_sync_group.ts';
 import type { Client } from '../../coordinator_kind.ts';
 import type { RecordSink } from '../../coordinator_state.ts';
-import type { RejectionLog } from '../../rejection_log.ts';
+import type { ClientWarnings } from '../../client_warnings.ts';
 import { MemberEpoch, NO_PARTITIONS, partitionsOf } from '../assigned/assignment.ts';
 import { TOO_LARGE, type GroupWrites } from '../assigned/group_writes.ts';
 import { hasMissedEpoch } from '../assigned/member_offsets.ts';
@@ -38,7 +38,7 @@ export interface MixedGroupsOptions {
   readonly groups: GroupRegistry;
   readonly records: RecordSink<GroupRecord>;
   readonly writes: GroupWrites;
-  readonly rejections: RejectionLog;
+  readonly warnings: ClientWarnings;
   readonly embedded: EmbeddedProtocol;
   readonly consumers: ConsumerGroups;
   readonly conversions: Conversions;
@@ -159,10 +159,10 @@ export class MixedGroups {
 
   /** Returns the member that a JoinGroup describes, or why it cannot join. */
   #check(group: ConsumerGroup, request: JoinGroupRequest, client: Client): TranslatedMember | ErrorCode {
-    const { cluster, rejections, embedded, records } = this.#options;
+    const { cluster, warnings, embedded, records } = this.#options;
     const { memberId, groupInstanceId, protocolType, protocols } = request;
     const refuse = (message: string, errorCode: ErrorCode = ErrorCode.INCONSISTENT_GROUP_PROTOCOL): ErrorCode => {
-      rejections.rejected(group.id, client, message);
+      warnings.warn(group.id, client, message);
       return errorCode;
     };
     if (cluster.consumerSettings(group.id).migrationPolicy === 'disabled') return refuse(MIGRATION_DISABLED);

@@ -226,7 +226,7 @@ export class StreamsGroups {
   }
 
   #refuseTopology(groupId: string, client: Client, refusal: Rejection): Rejection {
-    this.#options.rejections.rejected(groupId, client, 'a member was refused for its topology', {
+    this.#options.warnings.warn(groupId, client, 'a member was refused for its topology', {
       why: refusal.errorMessage,
     });
     return refusal;
@@ -271,7 +271,7 @@ export class StreamsGroups {
       const smallest = inputs.at(-1);
       if (smallest === undefined || smallest.partitionCount === taskCount) continue;
       const partitions = `${inputs[0]!.name} has ${taskCount}, ${smallest.name} has ${smallest.partitionCount}`;
-      return this.#options.rejections.rejected(group.id, client, UNEQUAL_INPUTS, { partitions });
+      return this.#options.warnings.warn(group.id, client, UNEQUAL_INPUTS, { partitions });
     }
   }
 
@@ -281,7 +281,7 @@ export class StreamsGroups {
     const isAlone = request.memberEpoch === MemberEpoch.joining && group.members.size === 1;
     if (layout.missing.length === 0 || isAlone) return;
     const topics = someOf(layout.missing.map(({ name }) => name));
-    this.#options.rejections.rejected(group.id, client, DELETED_TOPICS, { topics });
+    this.#options.warnings.warn(group.id, client, DELETED_TOPICS, { topics });
   }
 
   #noteShutdown(
@@ -327,14 +327,14 @@ export class StreamsGroups {
 
   /** Has the missing internal topics created, and logs a problem that somebody must solve. Returns the status for the member. */
   #pursueTopics(groupId: string, client: Client, problem: Status, { missing }: Layout): Status {
-    const { creator, rejections } = this.#options;
+    const { creator, warnings } = this.#options;
     let { statusDetail } = problem;
     if (missing.length > 0) {
       const failures = client.identity === null ? [] : [...creator.create(client.identity, missing)];
       if (failures.length === 0) return problem;
       statusDetail = `Internal topics cannot be created: ${someOf(failures.map(([name, why]) => `${name} (${why})`))}.`;
     }
-    rejections.rejected(groupId, client, 'a streams group gets no tasks because of its topics', {
+    warnings.warn(groupId, client, 'a streams group gets no tasks because of its topics', {
       why: statusDetail,
     });
     return { ...problem, statusDetail };

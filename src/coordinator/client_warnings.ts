@@ -8,10 +8,11 @@ interface Origin {
 }
 
 /**
- * Logs rejections that end only when somebody changes a config or an id. The error codes of the protocol do not say
- * which one. Clients try again and again, so each rejection of an id is logged once a minute.
+ * Logs problems of clients that end only when somebody changes a config, an id or a topic. The error codes of the protocol
+ * do not say which one, and some problems cause no error. Clients try again and again, so each warning about an id is
+ * logged once a minute.
  */
-export class RejectionLog {
+export class ClientWarnings {
   readonly #clock: Clock;
   readonly #log: Log;
   readonly #idField: string;
@@ -23,7 +24,7 @@ export class RejectionLog {
     this.#idField = idField;
   }
 
-  rejected(id: string, { clientId, clientHost }: Origin, message: string, fields: LogFields = {}): void {
+  warn(id: string, { clientId, clientHost }: Origin, message: string, fields: LogFields = {}): void {
     const nowMs = this.#clock.monotonicMs();
     const key = `${message} ${id}`;
     if (nowMs - (this.#loggedMs.get(key) ?? -Infinity) < INTERVAL_MS) return;
