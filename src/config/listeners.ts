@@ -1,13 +1,18 @@
 import { hostKind, isLoopback, isWellFormedHost, type Address } from './address.ts';
 import type { ListKey } from './keys.ts';
 import { readLinks, withoutUnusedLogins } from './links.ts';
-import type { LinksConfig, ListenerConfig, NodeRole, SecurityProtocol } from './node_config.ts';
+import { advisedMapping, type MappedNode } from './mapping_advice.ts';
+import {
+  SECURITY_PROTOCOLS,
+  type LinksConfig,
+  type ListenerConfig,
+  type NodeRole,
+  type SecurityProtocol,
+} from './node_config.ts';
 import type { NodeSasl } from './node_sasl.ts';
 import { warnOfOpenListeners } from './open_listeners.ts';
-import { DEFAULT_ORIGIN } from './origin.ts';
 import { invalidPair, parsePairs } from './pairs.ts';
 import type { Findings } from './problems.ts';
-import { MECHANISM_CLASSES } from './sasl_classes.ts';
 import { readListenerTls } from './tls_config.ts';
 import { InvalidValue } from './value.ts';
 import type { ConfigValues } from './values.ts';
@@ -27,8 +32,6 @@ export interface ListenerSet {
 
 /** Value of a connection limit that is not set. */
 const UNBOUNDED = 2_147_483_647;
-
-const securityProtocols: readonly SecurityProtocol[] = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'];
 
 /**
  * Combines `listeners`, `advertised.listeners`, `listener.security.protocol.map`, `inter.broker.listener.name`,
@@ -68,9 +71,11 @@ export function resolveListeners(
     const isVoters = voterAddress !== null && endpoint.name === controllers[0];
     return isVoters ? voterAddress : { host: hostName, port: endpoint.port };
   };
+  const own = bound.map(({ name }) => name);
+  const node = { values, own, protocols, sasl, interBrokerListener: interBrokerName(values) };
   const listeners = inOrderOfControllers(bound, controllers).map((endpoint) => ({
     name: endpoint.name,
-    securityProtocol: protocolOf(values, endpoint.name, bound, protocols, findings),
+    securityProtocol: protocolOf(node, endpoint.name, findings),
     tls: readListenerTls(values, endpoint.name, protocols.get(endpoint.name) ?? 'PLAINTEXT', 'server', findings),
     sasl: sasl.ofListener(endpoint.name, protocols.get(endpoint.name) ?? 'PLAINTEXT', endpoint.host),
     host: endpoint.host,
@@ -84,11 +89,11 @@ export function resolveListeners(
   warnOfOpenListeners(values, listeners, findings);
   // A broker connects to these listeners of other nodes.
   for (const name of roles.includes('controller') ? [] : controllers) {
-    if (!bound.some((endpoint) => endpoint.name === name)) protocolOf(values, name, bound, protocols, findings);
+    if (!own.includes(name)) protocolOf(node, name, findings);
   }
   const interBrokerListener = findInterBrokerListener(values, listeners, protocols, roles, findings);
   // The map of a node that is only a controller can lack the listener that `security.inter.broker.protocol` names.
-  const ofLinks = new Map([...securityProtocols.map((protocol) => [protocol, protocol] as const), ...protocols]);
+  const ofLinks = new Map([...SECURITY_PROTOCOLS.map((protocol) => [protocol, protocol] as const), ...protocols]);
   const known = { listeners, protocols: ofLinks, controllerListener: controllers[0] ?? '', interBrokerListener };
   const links = readLinks(values, roles, known, sasl, findings);
   if (findings.errors.length > errorsBefore) return null;
@@ -138,11 +143,11 @@ function readProtocolMap(
 ): ReadonlyMap<string, SecurityProtocol> {
   const key = 'listener.security.protocol.map';
   const protocols = new Map<string, SecurityProtocol>();
-  const form = `NAME:PROTOCOL with one of ${securityProtocols.join(', ')}`;
+  const form = `NAME:PROTOCOL with one of ${SECURITY_PROTOCOLS.join(', ')}`;
   const pairs = parsePairs(values.text(key), form);
   if (pairs instanceof InvalidValue) findings.error(values, key, pairs.requirement);
   for (const [name, protocolName] of pairs instanceof InvalidValue ? [] : pairs) {
-    const protocol = securityProtocols.find((candidate) => candidate === protocolName.toUpperCase());
+    const protocol = SECURITY_PROTOCOLS.find((candidate) => candidate === protocolName.toUpperCase());
     if (name === '' || protocol === undefined) {
       findings.error(values, key, invalidPair(`${name}:${protocolName}`, form).requirement);
       break;
@@ -161,98 +166,12 @@ function readProtocolMap(
   return protocols;
 }
 
-function protocolOf(
-  values: ConfigValues,
-  name: string,
-  bound: readonly Endpoint[],
-  protocols: ReadonlyMap<string, SecurityProtocol>,
-  findings: Findings,
-): SecurityProtocol {
-  const protocol = protocols.get(name);
-  if (protocol === undefined) {
-    findings.error(
-      values,
-      'listener.security.protocol.map',
-      `has no security protocol for the listener ${name}; ${advisedMapping(values, name, bound, protocols)}`,
-    );
-    return 'PLAINTEXT';
-  }
-  return protocol;
-}
-
-/** Says how to map the listener. A written map replaces the default, so advice for the default names all listeners in use. */
-function advisedMapping(
-  values: ConfigValues,
-  name: string,
-  bound: readonly Endpoint[],
-  protocols: ReadonlyMap<string, SecurityProtocol>,
-): string {
-  const key = 'listener.security.protocol.map';
-  const own = bound.map((endpoint) => endpoint.name);
-  const controllers = values.list('controller.listener.names').map((controller) => controller.toUpperCase());
-  const isNamed = values.isWritten('inter.broker.listener.name') || values.isWritten('security.inter.broker.protocol');
-  const used = new Set([...own, ...controllers, ...(isNamed ? [interBrokerName(values)] : [])]);
-  const isWritten = values.isWritten(key);
-  const kept = new Map(protocols);
-  // Controllers have PLAINTEXT by default. A node with a listener of that name may already run so, and must still reach them.
-  if (!isWritten && !own.includes('PLAINTEXT')) for (const controller of controllers) kept.delete(controller);
-
-  const advised = (isWritten ? [name] : [...used]).map((listener) => advisedSecurity(values, listener, own, kept));
-  const pairs = advised.map(({ listener, protocol }) => `${listener}:${protocol}`).join(',');
-  const demands = advised
-    .filter(({ needsClientAuth }) => needsClientAuth)
-    .map(({ listener }) => `, and set ${prefixOf(listener)}ssl.client.auth=required`);
-  return `${isWritten ? 'add ' : `set ${key}=`}${pairs}${demands.join('')}`;
-}
-
-/**
- * Advises the protocol that the listener has, or else that in its name. Any other listener gets TLS if the node has some,
- * and SASL likewise, because less could leave a secured node open.
- *
- * @param own the names of this node's listeners
- */
-function advisedSecurity(
-  values: ConfigValues,
-  listener: string,
-  own: readonly string[],
-  protocols: ReadonlyMap<string, SecurityProtocol>,
-): { listener: string; protocol: SecurityProtocol; needsClientAuth?: boolean } {
-  const knownOf = (name: string): SecurityProtocol | undefined =>
-    protocols.get(name) ?? securityProtocols.find((protocol) => protocol === name);
-  const known = knownOf(listener);
-  if (known !== undefined) return { listener, protocol: known };
-  const others = own.flatMap((name) => knownOf(name) ?? []);
-  const unmapped = [listener, ...own.filter((name) => knownOf(name) === undefined)];
-  const written = [...values.all()].filter(({ text, origin }) => text && origin !== DEFAULT_ORIGIN);
-  const texts = new Map(written.map(({ key, text }) => [key.name.toLowerCase(), text!.toLowerCase()]));
-  const textOf = (key: string, name: string): string | undefined => texts.get(prefixOf(name) + key) ?? texts.get(key);
-  const isSet = (key: string): boolean => unmapped.some((name) => textOf(key, name) !== undefined);
-  const hasTls = KEYS_OF_TLS.some(isSet) || others.some((protocol) => protocol.endsWith('SSL'));
-  if (KEYS_OF_SASL.some(isSet) || others.some((protocol) => protocol.startsWith('SASL'))) {
-    return { listener, protocol: hasTls ? 'SASL_SSL' : 'SASL_PLAINTEXT' };
-  }
-  if (!hasTls) return { listener, protocol: 'PLAINTEXT' };
-  const demandsCertificates = (name: string): boolean => textOf('ssl.client.auth', name) === 'required';
-  return {
-    listener,
-    protocol: 'SSL',
-    needsClientAuth: !demandsCertificates(listener) && own.some(demandsCertificates),
-  };
-}
-
-const KEYS_OF_TLS = ['ssl.keystore.location', 'ssl.keystore.key'];
-
-/** Kerberos is the default mechanism, so a node can have logins without `sasl.enabled.mechanisms`. */
-const KEYS_OF_SASL = [
-  'sasl.enabled.mechanisms',
-  'sasl.kerberos.service.name',
-  'sasl.mechanism.inter.broker.protocol',
-  'sasl.mechanism.controller.protocol',
-  ...MECHANISM_CLASSES.keys().map((mechanism) => `${mechanism.toLowerCase()}.sasl.jaas.config`),
-];
-
-function prefixOf(listener: string): string {
-  return `listener.name.${listener.toLowerCase()}.`;
+function protocolOf(node: MappedNode, name: string, findings: Findings): SecurityProtocol {
+  const protocol = node.protocols.get(name);
+  if (protocol !== undefined) return protocol;
+  const problem = `has no security protocol for the listener ${name}; ${advisedMapping(node, name)}`;
+  findings.error(node.values, 'listener.security.protocol.map', problem);
+  return 'PLAINTEXT';
 }
 
 function interBrokerName(values: ConfigValues): string {

@@ -81,7 +81,9 @@ export interface WrittenConfig {
 
 export type NodeRole = 'broker' | 'controller';
 
-export type SecurityProtocol = 'PLAINTEXT' | 'SSL' | 'SASL_PLAINTEXT' | 'SASL_SSL';
+export const SECURITY_PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'] as const;
+
+export type SecurityProtocol = (typeof SECURITY_PROTOCOLS)[number];
 
 export interface ListenerConfig {
   /** Name in `listeners`, converted to upper case as in Kafka. Unique. */

@@ -105,6 +105,12 @@ export class NodeSasl {
     return login;
   }
 
+  /** Whether the JAAS file has a section that would apply to the listener. A file that cannot be read may have one. */
+  hasSectionFor(listener: string): boolean {
+    const sections = this.#file?.read();
+    return sections instanceof InvalidValue || sectionsOf(listener).some((name) => sections?.has(name));
+  }
+
   #serverMechanism(listener: string, host: string, name: string, enabled: StoredConfig): ListenerMechanism {
     const options = this.#options(listener, name);
     // The users of SCRAM are in the metadata, and those of OAUTHBEARER are the issuer's.

@@ -209,6 +209,15 @@ test('a listener whose module for PLAIN has only the login of a client is warned
   assert.match(warnings.join(), /^on the listener OUTSIDE, nobody can log in with PLAIN; .* user_NAME=/);
 });
 
+test('a listener without a protocol is advised SASL if the JAAS file has a section for it', () => {
+  const lines = 'listeners=A://:1\ninter.broker.listener.name=A\nlistener.security.protocol.map=B:SSL';
+  const adviceWith = (section: string): string =>
+    resolveFile(lines, withFile(`${section} { ${PLAIN} user_a="x"; };`)).errors[0]!;
+  assert.match(adviceWith('KafkaServer'), /add A:SASL_PLAINTEXT$/);
+  assert.match(adviceWith('a.KafkaServer'), /add A:SASL_PLAINTEXT$/);
+  assert.match(adviceWith('KafkaClient'), /add A:PLAINTEXT$/);
+});
+
 test("a listener's section in upper case is warned of", () => {
   const warningsOf = (section: string) =>
     resolveFile(LISTENERS, withFile(`KafkaServer { ${PLAIN} user_a="x"; }; ${section} { ${PLAIN} user_b="x"; };`))
