@@ -233,8 +233,9 @@ function unknownConfig(name: string, source: number): DescribedConfig {
   };
 }
 
+/** Kafka hides `super.users` too. It would tell a reader of configs whose password is worth guessing. */
 function isSensitive(key: ConfigKey): boolean {
-  return key.type === 'PASSWORD';
+  return key.type === 'PASSWORD' || key.name === 'super.users';
 }
 
 const NODE_ID = 'node.id';

@@ -157,6 +157,12 @@ suite('the description of a config', () => {
     assert.deepEqual([setting.value, setting.isSensitive, setting.configSource], [null, true, configSource.file]);
   });
 
+  test('the super users are left out', () => {
+    const described = descriptions({ file: 'super.users=User:hush' }).ofNode();
+    assert.ok(named(described, 'super.users').isSensitive);
+    assert.ok(!JSON.stringify(described).includes('hush'));
+  });
+
   test('the value of an unknown config is left out, because it may be secret', () => {
     const [unknown] = descriptions({ cluster: { 'plug.in': 'hush' } }).ofAllBrokers();
     assert.deepEqual([unknown!.name, unknown!.value, unknown!.isSensitive], ['plug.in', null, true]);
