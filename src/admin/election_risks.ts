@@ -8,6 +8,8 @@ export function electionRisks(
   partitions: readonly PartitionState[],
   { bytesOf }: Pick<ReplicaSizes, 'bytesOf'>,
 ): string[] {
+  const isBlind = partitions.every((one) => one.replicas.every((nodeId) => bytesOf(one, nodeId) === null));
+  if (isBlind) return partitions.length === 0 ? [] : [NO_SIZES];
   return partitions.flatMap((partition) => {
     const name = partitionName(partition);
     const sizes = partition.replicas.map((nodeId) => ({ nodeId, bytes: bytesOf(partition, nodeId) }));
@@ -26,3 +28,6 @@ export function electionRisks(
     return `${name}: the replicas that answered are empty, so the election can give up all records on broker ${silent.join(' and ')}`;
   });
 }
+
+const NO_SIZES =
+  'no broker has told the size of a replica, so an empty one may win; sizes need Describe on the cluster';

@@ -25,5 +25,9 @@ test('warns if the first living replica has less than another', () => {
 test('warns if only empty replicas answer', () => {
   match(risksOf(null, 0, null).join(), /are empty, so the election can give up all records on broker 1 and 3$/);
   deepEqual(risksOf(0, 0), []);
-  deepEqual(risksOf(null, null), []);
+});
+
+test('says if no size is known', () => {
+  match(risksOf(null, null).join(), /^no broker has told the size of a replica/);
+  deepEqual(electionRisks([], { bytesOf: () => null }), []);
 });

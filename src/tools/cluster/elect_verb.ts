@@ -68,12 +68,12 @@ export async function elect(
 async function sizesIfKnown(
   cluster: ClusterClient,
   partitions: readonly PartitionState[],
-): Promise<ReplicaSizes | null> {
+): Promise<Pick<ReplicaSizes, 'bytesOf'>> {
   const sizes = await orFailure(replicaSizes(cluster, partitions));
-  return sizes instanceof AdminError ? null : sizes;
+  return sizes instanceof AdminError ? { bytesOf: () => null } : sizes;
 }
 
-function sizeColumn({ bytesOf }: ReplicaSizes): Column<PartitionState> {
+function sizeColumn({ bytesOf }: Pick<ReplicaSizes, 'bytesOf'>): Column<PartitionState> {
   return ['sizes', (one) => one.replicas.map((nodeId) => `${nodeId}: ${bytesText(bytesOf(one, nodeId))}`).join(', ')];
 }
 
