@@ -32,6 +32,16 @@ const TARGETS: Readonly<Record<Target['kind'], string>> = {
   group: 'The offsets of another group',
 };
 
+function toCommit({
+  topic,
+  topicId,
+  partition,
+  offset,
+  leaderEpoch,
+}: ResetPlan['offsets'][number]): GroupOffsets['offsets'][number] {
+  return { topic, topicId, partition, offset, leaderEpoch };
+}
+
 /** Plans new offsets, and then commits exactly those. Without `id`, it asks for a group, which may be new. */
 export function ResetOffsets(given: { id?: string; topic?: string; partition?: number }): VNode {
   const [form, bind] = useForm({
@@ -45,7 +55,7 @@ export function ResetOffsets(given: { id?: string; topic?: string; partition?: n
     group: '',
   });
   // A pasted space would create a second group that looks like the first.
-  const id = given.id ?? form.id.trim();
+  const [id, group] = [given.id ?? form.id.trim(), form.group.trim()];
   const { topic, attached } = splitTopic(form.topic.trim());
   const chosen = attached ?? form.partitions;
   const kind = form.kind as Target['kind'];
@@ -54,7 +64,7 @@ export function ResetOffsets(given: { id?: string; topic?: string; partition?: n
     if (kind === 'time') return { kind, timeMs: momentIn(form.time) };
     if (kind === 'offset') return { kind, offset: Number(form.offset) };
     if (kind === 'shift') return { kind, by: Number(form.shift) };
-    return kind === 'group' ? { kind, id: form.group.trim() } : { kind };
+    return kind === 'group' ? { kind, id: group } : { kind };
   }
   const plan = (): Promise<ResetPlan> =>
     send('POST', '/group/reset-plan', {
@@ -64,7 +74,7 @@ export function ResetOffsets(given: { id?: string; topic?: string; partition?: n
     } satisfies ResetRequest);
   const values = {
     ...form,
-    group: form.group.trim(),
+    group,
     time: portableMoment(form.time),
     offset: numberOption(form.offset) ?? '',
     shift: numberOption(form.shift) ?? '',
@@ -85,13 +95,7 @@ export function ResetOffsets(given: { id?: string; topic?: string; partition?: n
       run={({ offsets }) =>
         send('PUT', '/group/offsets', {
           id,
-          offsets: offsets.map(({ topic, topicId, partition, offset, leaderEpoch }) => ({
-            topic,
-            topicId,
-            partition,
-            offset,
-            leaderEpoch,
-          })),
+          offsets: offsets.map(toCommit),
         } satisfies GroupOffsets)
       }
       done={`Set the offsets of ${id}`}

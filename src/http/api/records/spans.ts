@@ -4,6 +4,7 @@ import { listOffsets, type OffsetPoint } from '../../../admin/offsets.ts';
 import { checkSameTopics, chosenOf, existingTopics, partitionsText } from '../../../admin/partitions.ts';
 import { isFromUnreadyLeader, settled } from '../../../admin/settling.ts';
 import type { RecordChoice, RecordSearch } from '../../../admin/shapes/records.ts';
+import type { TopicPartition } from '../../../admin/shapes/topics.ts';
 import { Holds } from './holds.ts';
 import type { Sieve } from './sieve.ts';
 
@@ -20,7 +21,7 @@ export async function spansOf(
   search: RecordChoice & Partial<RecordSearch>,
   { isLive = false } = {},
 ): Promise<{ spans: Span[]; postponed: Span[]; partitionCount: number; holds: Holds }> {
-  const { cluster, signal, tally, warn } = sieve;
+  const { cluster, warn } = sieve;
   const { topic, fromOffset, fromTimeMs } = search;
   if (fromOffset !== undefined && fromTimeMs !== undefined) {
     throw new AdminError('invalid', 'give either fromOffset or fromTimeMs');
@@ -30,25 +31,7 @@ export async function spansOf(
   sieve.topics = topics;
   const partitions = chosenOf(topics[0]!, given ? [...given.keys()] : search.partitions);
   const unavailable = new Set<number>();
-  const offsetsAt = async (point: OffsetPoint): Promise<(number | null)[]> => {
-    signal.throwIfAborted();
-    // A frozen leader costs one timeout, not one for each point.
-    const asked = partitions.filter(({ partition }) => !unavailable.has(partition));
-    // A cursor or a live stream would leave out a new partition for good.
-    const { offsets, missing } = await settled(
-      cluster,
-      () => listOffsets(cluster, asked, point),
-      (listed) => listed.offsets.some(({ error }) => isFromUnreadyLeader(error)),
-    );
-    tally.missing = distinctNodes(tally.missing, missing);
-    const found = new Map<number, number | null>();
-    for (const { partition, offset, error } of offsets) {
-      if (error?.kind === 'unavailable') unavailable.add(partition);
-      else if (error !== null) throw error;
-      found.set(partition, offset);
-    }
-    return partitions.map(({ partition }) => found.get(partition) ?? null);
-  };
+  const offsetsAt = (point: OffsetPoint) => availableOffsets(sieve, partitions, point, unavailable);
   // Backwards, the place itself belongs to the span, which therefore ends one later.
   const step = search.order === 'newest' ? 1 : 0;
   const starts = await offsetsAt('earliest');
@@ -95,6 +78,32 @@ export async function spansOf(
     return { partition, start: Math.min(end, Math.max(wanted.start, starts[at]!)), end };
   });
   return { spans, postponed, partitionCount: partitions.length, holds };
+}
+
+/** Returns an offset for each partition. Leaves out those in `unavailable`, and adds those to it that cannot be read now. */
+async function availableOffsets(
+  { cluster, signal, tally }: Sieve,
+  partitions: readonly TopicPartition[],
+  point: OffsetPoint,
+  unavailable: Set<number>,
+): Promise<(number | null)[]> {
+  signal.throwIfAborted();
+  // A frozen leader costs one timeout, not one for each point.
+  const asked = partitions.filter(({ partition }) => !unavailable.has(partition));
+  // A cursor or a live stream would leave out a new partition for good.
+  const { offsets, missing } = await settled(
+    cluster,
+    () => listOffsets(cluster, asked, point),
+    (listed) => listed.offsets.some(({ error }) => isFromUnreadyLeader(error)),
+  );
+  tally.missing = distinctNodes(tally.missing, missing);
+  const found = new Map<number, number | null>();
+  for (const { partition, offset, error } of offsets) {
+    if (error?.kind === 'unavailable') unavailable.add(partition);
+    else if (error !== null) throw error;
+    found.set(partition, offset);
+  }
+  return partitions.map(({ partition }) => found.get(partition) ?? null);
 }
 
 /** Returns null if no offset is left. The text needs no escapes in a URL. */
