@@ -24,7 +24,7 @@ type PartitionResponse = ElementOf<TopicResponse['partitions']>;
 
 /** A broker registers just after its port has opened. An admin client of librdkafka that gets no broker waits for its timeout. */
 const BROKER_WAIT_MS = 25_000;
-/** Our own commands report that there is no broker. */
+/** For our own commands, which report that there is no broker, and for clients that do not name their software. */
 const SHORT_BROKER_WAIT_MS = 1000;
 const BROKER_CHECK_MS = 20;
 

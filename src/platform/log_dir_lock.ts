@@ -61,13 +61,13 @@ async function holdByFile(path: string, directory: string): Promise<DirectoryLoc
   return typeof held === 'number' ? inUseByMillrace(path, held) : held;
 }
 
-/** `holder` is null if another user runs the process. */
+/** `holder` is null if /proc does not show the process. */
 function inUseByMillrace(path: string, holder: number | null): DirectoryTaken {
   if (holder === process.pid) {
     const message = `Cannot use log directory ${path}: this process uses it already, perhaps under another path.`;
     return { path, message: `${message} Configure each directory only once.` };
   }
-  const who = holder === null ? 'a process of another user' : `process ${holder}`;
+  const who = holder === null ? 'a process that is just ending, or one of another user' : `process ${holder}`;
   return inUse(path, `another Millrace (${who}) uses it`);
 }
 
