@@ -82,7 +82,7 @@ export async function startNode(
   const http = config.http.listener === null ? null : new HttpThread(config, log, events, write);
   const threads = createControlThreads({
     url: workerUrl('shard'),
-    limits: shardLimits(config.groups.loadedBytesMax, config.transactions.loadedBytesMax),
+    limits: shardLimits(config.groups.loadedBytesMax, config.transactions.loadedBytesMax, config.shares.loadedBytesMax),
     memory,
     fastPaths,
     write,

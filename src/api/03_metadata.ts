@@ -146,7 +146,7 @@ export class MetadataHandler implements ApiHandler {
         denied.add(name);
       } else if (isCoordinatorTopic(name)) {
         this.#automaticTopics.createForCoordinator(coordinatorTopic(name, host), host, () => {});
-      } else if (topicNameProblem(name) === null && !INTERNAL_TOPICS.has(name)) toCreate.push(name);
+      } else if (topicNameProblem(name) === null) toCreate.push(name);
     }
     if (toCreate.length > 0) this.#automaticTopics.create(toCreate, clientOf(request, host), host);
     return denied;

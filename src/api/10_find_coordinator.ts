@@ -1,10 +1,11 @@
-import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC, type TopicImage } from '../metadata/topic_image.ts';
+import { OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC, type TopicImage } from '../metadata/topic_image.ts';
 import { codecOf } from '../protocol/codec.ts';
 import { coordinatorPartition } from '../protocol/coordinator_partition.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import { findCoordinatorRequest, findCoordinatorResponse } from '../protocol/schema/10_find_coordinator.ts';
 import type { Encodable } from '../protocol/schema_language.ts';
-import { Operation, Resource } from '../security/authorizer/operations.ts';
+import { normalCoordinatorKey } from '../protocol/share_partition.ts';
+import { CLUSTER, Operation, Resource } from '../security/authorizer/operations.ts';
 import { AutomaticTopics } from './automatic_topics.ts';
 import { coordinatorTopic } from './coordinator_topics.ts';
 import { denial, DENIED_MESSAGE, may } from './denials.ts';
@@ -14,25 +15,23 @@ import { PartitionDescriptions } from './partition_descriptions.ts';
 import { ReachableBrokers, type ReachableBroker } from './reachable_brokers.ts';
 import type { Request } from './request.ts';
 import { respondInSteps, listOf } from './stepped_response.ts';
-import { logUnserved } from './unserved.ts';
 
 type Response = Encodable<typeof findCoordinatorResponse>;
 type Coordinator = NonNullable<Response['coordinators']>[number];
 
 /**
- * FindCoordinator (10), versions 0 to 6: KIP-98 types, KIP-699 several keys.
+ * FindCoordinator (10), versions 0 to 6: KIP-98 types, KIP-699 several keys, KIP-932 share partitions.
  *
- * The coordinator of a group or a transactional id is the leader of the partition that stores it. If the topic does not
- * exist yet, the request waits until control has created it. Coordinators on other nodes are then not available yet,
- * because those nodes may still be opening the new partitions. Clients ask again after a moment. Not done yet:
- * coordinators of share groups.
+ * The coordinator of a group, a transactional id or a share partition is the leader of the partition that stores it. If the
+ * topic does not exist yet, the request waits until control has created it. Coordinators on other nodes are then not available yet,
+ * because those nodes may still be opening the new partitions. Clients ask again after a moment.
  *
- * Only a client that may describe one of its keys has the topic created.
+ * Only a client that may ask for one of its keys has the topic created.
  *
  *     served by  this shard alone
  *     bound      the frame
  *     errors     COORDINATOR_NOT_AVAILABLE INVALID_REQUEST GROUP_AUTHORIZATION_FAILED
- *                TRANSACTIONAL_ID_AUTHORIZATION_FAILED
+ *                TRANSACTIONAL_ID_AUTHORIZATION_FAILED CLUSTER_AUTHORIZATION_FAILED
  */
 export class FindCoordinatorHandler implements ApiHandler {
   readonly #partitions = new PartitionDescriptions();
@@ -42,10 +41,10 @@ export class FindCoordinatorHandler implements ApiHandler {
     const body = codecOf(findCoordinatorRequest).decode(host.body(request), request.apiVersion);
     if (body === null) return host.closeConnection(request, 'a malformed FindCoordinator request');
     const keys = request.apiVersion >= SEVERAL_KEYS_FROM ? body.coordinatorKeys : [body.key];
-    if (body.keyType === SHARE) logUnserved('shareGroups', request, host);
-    if (body.keyType !== GROUP && body.keyType !== TRANSACTION) return respondToKeys(request, host, keys, notServed);
-    const name = body.keyType === GROUP ? OFFSETS_TOPIC : TRANSACTIONS_TOPIC;
-    const resource = body.keyType === GROUP ? Resource.Group : Resource.TransactionalId;
+    const type = KEY_TYPES[body.keyType];
+    if (type === undefined || request.apiVersion < type.fromVersion)
+      return respondToKeys(request, host, keys, unknownType);
+    const { topic: name, operation, resource, resourceOf, normalize } = type;
     const isNew = host.image.topicByName(name) === undefined;
     const answer = (): void => {
       const topic = host.image.topicByName(name);
@@ -53,12 +52,17 @@ export class FindCoordinatorHandler implements ApiHandler {
       const ready = brokers.unfenced().filter(({ nodeId }) => !isNew || nodeId === host.node.nodeId);
       const nodes = new Map(ready.map((broker) => [broker.nodeId, broker]));
       respondToKeys(request, host, keys, (key) => {
-        const errorCode = denial(request, host, Operation.Describe, resource, key);
+        const errorCode = denial(request, host, operation, resource, resourceOf(key));
         if (errorCode !== ErrorCode.NONE) return rejection(key, errorCode, DENIED_MESSAGE);
-        return this.#find(key, topic, nodes, brokers, host);
+        const normal = normalize(key);
+        if (normal === null)
+          return rejection(key, ErrorCode.INVALID_REQUEST, 'The key must be GROUP:TOPIC_ID:PARTITION.');
+        return { ...this.#find(normal, topic, nodes, brokers, host), key };
       });
     };
-    if (!isNew || !keys.some((key) => may(request, host, Operation.Describe, resource, key))) return answer();
+    const needsTopic = (key: string): boolean =>
+      may(request, host, operation, resource, resourceOf(key)) && normalize(key) !== null;
+    if (!isNew || !keys.some(needsTopic)) return answer();
     this.#topics.createForCoordinator(coordinatorTopic(name, host), host, awaited(request, host, answer));
   }
 
@@ -93,21 +97,28 @@ function respondToKeys(
   respondInSteps(request, host, findCoordinatorResponse, response);
 }
 
-function notServed(key: string): Coordinator {
-  return rejection(
-    key,
-    ErrorCode.INVALID_REQUEST,
-    'This broker serves only coordinators of consumer groups and transactions.',
-  );
+function unknownType(key: string): Coordinator {
+  return rejection(key, ErrorCode.INVALID_REQUEST, 'This version of the request has no such type of key.');
 }
 
 function rejection(key: string, errorCode: ErrorCode, errorMessage: string): Coordinator {
   return { key, nodeId: -1, host: '', port: -1, errorCode, errorMessage };
 }
 
-/** `CoordinatorType` on the wire. */
-const GROUP = 0;
-const TRANSACTION = 1;
-const SHARE = 2;
+const same = (key: string): string => key;
+const DESCRIBED = { fromVersion: 0, operation: Operation.Describe, resourceOf: same, normalize: same } as const;
+/** The index is `CoordinatorType` on the wire. Only brokers ask for the coordinator of a share partition. */
+const KEY_TYPES = [
+  { ...DESCRIBED, topic: OFFSETS_TOPIC, resource: Resource.Group } as const,
+  { ...DESCRIBED, topic: TRANSACTIONS_TOPIC, resource: Resource.TransactionalId } as const,
+  {
+    topic: SHARE_STATE_TOPIC,
+    fromVersion: 6,
+    operation: Operation.ClusterAction,
+    resource: Resource.Cluster,
+    resourceOf: (): string => CLUSTER,
+    normalize: normalCoordinatorKey,
+  } as const,
+];
 /** KIP-699 */
 const SEVERAL_KEYS_FROM = 4;

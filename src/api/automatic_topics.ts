@@ -4,7 +4,12 @@ import { clientCall, type ClientIdentity } from '../calls/call_header.ts';
 import { Call } from '../calls/table.ts';
 import { CONTROL } from '../calls/thread_calls.ts';
 import { isActive } from '../metadata/cluster_image.ts';
-import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC, type CoordinatorTopic } from '../metadata/topic_image.ts';
+import {
+  OFFSETS_TOPIC,
+  SHARE_STATE_TOPIC,
+  TRANSACTIONS_TOPIC,
+  type CoordinatorTopic,
+} from '../metadata/topic_image.ts';
 import { codecOf } from '../protocol/codec.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import { createTopicsRequest, createTopicsResponse } from '../protocol/schema/19_create_topics.ts';
@@ -125,6 +130,10 @@ const UNAVAILABLE: ReadonlyMap<CoordinatorTopic, string> = new Map([
   [
     TRANSACTIONS_TOPIC,
     'transactions are unavailable: cannot create their topic with the configs transaction.state.log.*',
+  ],
+  [
+    SHARE_STATE_TOPIC,
+    'share groups are unavailable: cannot create their topic with the configs share.coordinator.state.topic.*',
   ],
 ]);
 const OLD_BROKERS =

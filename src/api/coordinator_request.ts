@@ -1,8 +1,8 @@
 import type { ByteReader, ByteWriter } from '../base/bytes.ts';
 import { writeRange } from '../base/write_range.ts';
 import { clientCall, type CallHeader, type ClientIdentity } from '../calls/call_header.ts';
-import type { CallKind, EncodedCall } from '../calls/call_kind.ts';
-import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../metadata/topic_image.ts';
+import type { CallKind, EncodedCall, Route } from '../calls/call_kind.ts';
+import { OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC } from '../metadata/topic_image.ts';
 import { codecOf } from '../protocol/codec.ts';
 import { LONG_NAMES_MAX } from '../protocol/long_names.ts';
 import { coordinatorPartition, javaHashCode } from '../protocol/coordinator_partition.ts';
@@ -94,7 +94,7 @@ const NOT_EXECUTED = 'which was malformed, lacked memory, or was overtaken by a 
 /** A request of this size has no space for too many names that V8 hashes badly. */
 const UNDECODED_BYTES_MAX = LONG_NAMES_MAX * 16_384;
 
-/** A request about several groups or transactional ids. The coordinator of each key is asked about this key alone. */
+/** A request about several groups, transactional ids or share partitions. The coordinator of each key is asked about this key alone. */
 export interface KeysRequest<Q extends Fields, R extends Fields, Answer> {
   readonly keys: readonly string[];
   /** The call with which coordinators are asked. Its version may differ from that of the client's request. */
@@ -196,7 +196,7 @@ function coordinatorOf(
   host: ApiHost,
   subject = key,
 ): { readonly thread: number; readonly header: CallHeader } {
-  const topic = host.image.topicByName(kind.route === 'transaction coordinator' ? TRANSACTIONS_TOPIC : OFFSETS_TOPIC);
+  const topic = host.image.topicByName(TOPIC_OF_ROUTE[kind.route]!);
   const slot = topic === undefined ? -1 : topic.slotOf(coordinatorPartition(key, topic.partitionCount));
   // While a write of the owner hangs, only the metadata shows that the partition has a successor.
   const isElected = slot >= 0 && host.columns.leaderOf(slot) === host.node.nodeId;
@@ -209,6 +209,11 @@ function coordinatorOf(
   return { thread: owner, header };
 }
 
+const TOPIC_OF_ROUTE: Partial<Record<Route, string>> = {
+  'group coordinator': OFFSETS_TOPIC,
+  'transaction coordinator': TRANSACTIONS_TOPIC,
+  'share coordinator': SHARE_STATE_TOPIC,
+};
 /** Shared by all calls, because it is only used within one function call. */
 const placement = new RowPlacement();
 const BEFORE_LEADING = new Set<number>([replicaState.recovering, replicaState.opening, replicaState.follower]);

@@ -3,26 +3,30 @@ import { MIN_INSYNC_KEY, STORED_REPLICAS_KEY } from '../config/replica_defaults.
 import { INTERNAL_REPLICAS, TRANSACTIONS_MIN_INSYNC } from '../controller/internal_replicas.ts';
 import { mayReturn } from '../controller/replica_placer.ts';
 import { isActive } from '../metadata/cluster_image.ts';
-import { isCoordinatorTopic, OFFSETS_TOPIC, type CoordinatorTopic } from '../metadata/topic_image.ts';
+import {
+  isCoordinatorTopic,
+  OFFSETS_TOPIC,
+  TRANSACTIONS_TOPIC,
+  type CoordinatorTopic,
+} from '../metadata/topic_image.ts';
 import type { NewTopic } from './automatic_topics.ts';
 import type { ApiHost } from './host.ts';
 
-/** Returns how the topic that stores groups or transactions is created. Its configs are those of Apache Kafka. */
+/** Returns how the topic that stores a coordinator's state is created. Its configs are those of Apache Kafka. */
 export function coordinatorTopic(name: CoordinatorTopic, host: ApiHost): NewTopic {
-  const isOfGroups = name === OFFSETS_TOPIC;
-  const { offsetsTopic, transactionsTopic } = host.node;
-  const { partitions, replicationFactor, segmentBytes } = isOfGroups ? offsetsTopic : transactionsTopic;
+  const isOfTransactions = name === TRANSACTIONS_TOPIC;
+  const { offsetsTopic, transactionsTopic, shareStateTopic } = host.node;
+  const size = name === OFFSETS_TOPIC ? offsetsTopic : isOfTransactions ? transactionsTopic : shareStateTopic;
+  const { partitions, replicationFactor, segmentBytes } = size;
   const replicas = replicationFactor ?? defaultReplicas(host);
   const configs = [
-    { name: 'compression.type', value: isOfGroups ? 'producer' : 'uncompressed' },
+    { name: 'compression.type', value: isOfTransactions ? 'uncompressed' : 'producer' },
     { name: 'segment.bytes', value: String(segmentBytes) },
   ];
-  if (!isOfGroups) {
-    // With fewer replicas, this minimum would leave none to spare. The controller sets it when the topic has grown.
-    const minimum =
-      transactionsTopic.minInsyncReplicas ?? (replicas >= INTERNAL_REPLICAS ? TRANSACTIONS_MIN_INSYNC : null);
-    if (minimum !== null) configs.push({ name: MIN_INSYNC_KEY, value: String(minimum) });
-  }
+  // With fewer replicas, this minimum would leave none to spare. The controller sets it when the topic has grown.
+  const usualMinimum = isOfTransactions && replicas >= INTERNAL_REPLICAS ? TRANSACTIONS_MIN_INSYNC : null;
+  const minimum = size.minInsyncReplicas ?? usualMinimum;
+  if (minimum !== null) configs.push({ name: MIN_INSYNC_KEY, value: String(minimum) });
   const topic = { name, numPartitions: partitions, replicationFactor: replicas, assignments: [], configs };
   return withProtectiveConfigs(topic);
 }

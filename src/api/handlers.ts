@@ -77,6 +77,11 @@ import { DescribeTopicPartitionsHandler } from './75_describe_topic_partitions.t
 import { addRaftVoterHandler } from './80_add_raft_voter.ts';
 import { removeRaftVoterHandler } from './81_remove_raft_voter.ts';
 import { updateRaftVoterHandler } from './82_update_raft_voter.ts';
+import { initializeShareGroupStateHandler } from './83_initialize_share_group_state.ts';
+import { readShareGroupStateHandler } from './84_read_share_group_state.ts';
+import { writeShareGroupStateHandler } from './85_write_share_group_state.ts';
+import { deleteShareGroupStateHandler } from './86_delete_share_group_state.ts';
+import { readShareGroupStateSummaryHandler } from './87_read_share_group_state_summary.ts';
 import { streamsGroupHeartbeatHandler } from './88_streams_group_heartbeat.ts';
 import { streamsGroupDescribeHandler } from './89_streams_group_describe.ts';
 import { streamsGroupTopologyDescriptionUpdateHandler } from './93_streams_group_topology_description_update.ts';
@@ -178,6 +183,11 @@ export class ApiHandlers {
     [ApiKey.AddRaftVoter, addRaftVoterHandler],
     [ApiKey.RemoveRaftVoter, removeRaftVoterHandler],
     [ApiKey.UpdateRaftVoter, updateRaftVoterHandler],
+    [ApiKey.InitializeShareGroupState, initializeShareGroupStateHandler],
+    [ApiKey.ReadShareGroupState, readShareGroupStateHandler],
+    [ApiKey.WriteShareGroupState, writeShareGroupStateHandler],
+    [ApiKey.DeleteShareGroupState, deleteShareGroupStateHandler],
+    [ApiKey.ReadShareGroupStateSummary, readShareGroupStateSummaryHandler],
     [ApiKey.StreamsGroupHeartbeat, streamsGroupHeartbeatHandler],
     [ApiKey.StreamsGroupDescribe, streamsGroupDescribeHandler],
     [ApiKey.StreamsGroupTopologyDescriptionUpdate, streamsGroupTopologyDescriptionUpdateHandler],

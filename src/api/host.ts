@@ -232,8 +232,10 @@ export interface NodeView {
   endpoint(listener: number): Endpoint;
   /** How `__consumer_offsets` is created. */
   readonly offsetsTopic: CoordinatorTopicSize;
-  /** How `__transaction_state` is created. The minimum is null if it is not configured. */
-  readonly transactionsTopic: CoordinatorTopicSize & { readonly minInsyncReplicas: number | null };
+  /** How `__transaction_state` is created. */
+  readonly transactionsTopic: CoordinatorTopicSize;
+  /** How `__share_group_state` is created. */
+  readonly shareStateTopic: CoordinatorTopicSize;
   readonly topicDefaults: Pick<TopicDefaults, 'autoCreate' | 'onFirstUse'>;
   /** Configs from the start configuration. Those in the metadata override them. */
   readonly written: readonly WrittenConfig[];
@@ -267,6 +269,8 @@ interface CoordinatorTopicSize {
   /** Null if it is not configured. */
   readonly replicationFactor: number | null;
   readonly segmentBytes: number;
+  /** Missing or null if it is not configured. */
+  readonly minInsyncReplicas?: number | null;
 }
 
 interface Endpoint {

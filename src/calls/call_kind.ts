@@ -1,6 +1,6 @@
 import type { Fields, Message } from '../protocol/schema_language.ts';
 
-/** Who executes a call. The first four are shards. All others are reached through the control thread of this node. */
+/** Who executes a call. The first five are shards. All others are reached through the control thread of this node. */
 export type Route =
   /** The shard that the caller chooses. */
   | 'shard'
@@ -10,6 +10,8 @@ export type Route =
   | 'group coordinator'
   /** Likewise for the transactional id's partition of `__transaction_state`. */
   | 'transaction coordinator'
+  /** Likewise for the share partition's partition of `__share_group_state`. */
+  | 'share coordinator'
   /** Control of this node, whichever node is the active controller. */
   | 'control'
   /** Control of the active controller. `CallHeader.forwarding` says whether the call goes there, and how often. */
@@ -38,4 +40,10 @@ export function threadOf({ route }: CallKind): 'shard' | 'control' {
   return TO_SHARDS.includes(route) ? 'shard' : 'control';
 }
 
-const TO_SHARDS: readonly Route[] = ['shard', 'partition owner', 'group coordinator', 'transaction coordinator'];
+const TO_SHARDS: readonly Route[] = [
+  'shard',
+  'partition owner',
+  'group coordinator',
+  'transaction coordinator',
+  'share coordinator',
+];

@@ -90,6 +90,26 @@ import { addRaftVoterRequest, addRaftVoterResponse } from '../protocol/schema/80
 import { removeRaftVoterRequest, removeRaftVoterResponse } from '../protocol/schema/81_remove_raft_voter.ts';
 import { updateRaftVoterRequest, updateRaftVoterResponse } from '../protocol/schema/82_update_raft_voter.ts';
 import {
+  initializeShareGroupStateRequest,
+  initializeShareGroupStateResponse,
+} from '../protocol/schema/83_initialize_share_group_state.ts';
+import {
+  readShareGroupStateRequest,
+  readShareGroupStateResponse,
+} from '../protocol/schema/84_read_share_group_state.ts';
+import {
+  writeShareGroupStateRequest,
+  writeShareGroupStateResponse,
+} from '../protocol/schema/85_write_share_group_state.ts';
+import {
+  deleteShareGroupStateRequest,
+  deleteShareGroupStateResponse,
+} from '../protocol/schema/86_delete_share_group_state.ts';
+import {
+  readShareGroupStateSummaryRequest,
+  readShareGroupStateSummaryResponse,
+} from '../protocol/schema/87_read_share_group_state_summary.ts';
+import {
   streamsGroupHeartbeatRequest,
   streamsGroupHeartbeatResponse,
 } from '../protocol/schema/88_streams_group_heartbeat.ts';
@@ -187,6 +207,21 @@ export const Call = numbered({
   EndTxn: call('transaction coordinator', endTxnRequest, endTxnResponse),
   DescribeTransactions: call('transaction coordinator', describeTransactionsRequest, describeTransactionsResponse),
   ListTransactions: call('shard', listTransactionsRequest, listTransactionsResponse),
+
+  // Requests about the state of share partitions. A call has exactly one.
+  InitializeShareGroupState: call(
+    'share coordinator',
+    initializeShareGroupStateRequest,
+    initializeShareGroupStateResponse,
+  ),
+  ReadShareGroupState: call('share coordinator', readShareGroupStateRequest, readShareGroupStateResponse),
+  WriteShareGroupState: call('share coordinator', writeShareGroupStateRequest, writeShareGroupStateResponse),
+  DeleteShareGroupState: call('share coordinator', deleteShareGroupStateRequest, deleteShareGroupStateResponse),
+  ReadShareGroupStateSummary: call(
+    'share coordinator',
+    readShareGroupStateSummaryRequest,
+    readShareGroupStateSummaryResponse,
+  ),
 
   // Questions about one partition.
   /** The argument is the offset before which records are deleted. Returns the low watermark. */

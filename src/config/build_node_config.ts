@@ -24,6 +24,7 @@ import { checkOrder } from './ordered_keys.ts';
 import type { Findings } from './problems.ts';
 import { readQuorum, readVoters } from './quorum_checks.ts';
 import { readQuotaConfig } from './quota_config.ts';
+import { readShares } from './share_config.ts';
 import { retentionMs, topicConfigOfNode } from './topic_config.ts';
 import { InvalidValue } from './value.ts';
 import type { ConfigValues } from './values.ts';
@@ -139,6 +140,7 @@ export function buildNodeConfig(
     groups: readGroups(values, machine, shards),
     groupProtocols: values.list('group.coordinator.rebalance.protocols'),
     transactions: readTransactions(values, machine, shards),
+    shares: readShares(values),
     authorizer,
     http,
     telemetry,

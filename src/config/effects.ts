@@ -264,6 +264,19 @@ export const EFFECTS: Readonly<Partial<Record<(typeof KAFKA_KEYS)[number][0], st
   'sasl.server.callback.handler.class': "Only Kafka's own handlers. Another class stops a node that would use it.",
   'sasl.server.max.receive.size': 'Maximum size of a request with a SASL token.',
   'security.inter.broker.protocol': 'Security protocol between brokers, if inter.broker.listener.name is not set.',
+  'share.coordinator.snapshot.update.records.per.snapshot':
+    'After this many changes, the whole state of a share partition is stored again.',
+  'share.coordinator.state.topic.min.isr':
+    'min.insync.replicas of the topic that stores the progress of share groups, when it is created. Unset: the default of all topics.',
+  'share.coordinator.state.topic.num.partitions':
+    'Partitions of the topic that stores the progress of share groups. Fixed once it exists.',
+  'share.coordinator.state.topic.prune.interval.ms':
+    'How often old records of __share_group_state are replaced by snapshots.',
+  'share.coordinator.state.topic.replication.factor':
+    'Replicas of the topic that stores the progress of share groups. Unset: 3, or fewer until there are three brokers.',
+  'share.coordinator.state.topic.segment.bytes': 'Segment size of the topic that stores the progress of share groups.',
+  'share.coordinator.write.timeout.ms':
+    'How long a change of a share partition waits for the replicas of __share_group_state.',
   'socket.listen.backlog.size': 'Maximum number of connections that wait to be accepted.',
   'socket.request.max.bytes':
     'Maximum size of a request. A larger one closes its connection. The default is lower on machines with little memory.',

@@ -2,6 +2,7 @@ import type { Address } from './address.ts';
 import type { AuthorizerConfig } from './authorizer_config.ts';
 import type { DelegationTokenConfig } from './delegation_token_config.ts';
 import type { HttpConfig } from './http_config.ts';
+import type { ShareConfig } from './share_config.ts';
 import type { TelemetryConfig } from './telemetry_config.ts';
 import type { QuotaConfig } from './quota_config.ts';
 import type { ListenerSasl, MechanismConfig } from './sasl_config.ts';
@@ -62,6 +63,7 @@ export interface NodeConfig {
   /** `group.coordinator.rebalance.protocols` */
   readonly groupProtocols: readonly string[];
   readonly transactions: TransactionConfig;
+  readonly shares: ShareConfig;
   /** Null without `authorizer.class.name`. */
   readonly authorizer: AuthorizerConfig | null;
   readonly http: HttpConfig;

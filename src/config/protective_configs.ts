@@ -9,7 +9,7 @@ export function protectiveConfigs(topic: string): Readonly<Record<string, string
     case '__transaction_state':
       return { 'cleanup.policy': 'compact', 'unclean.leader.election.enable': 'false' };
     case '__share_group_state':
-      // Apache Kafka's share coordinator deletes the old records of this log itself.
+      // The share coordinator deletes the old records of this log itself.
       return { 'cleanup.policy': 'delete', 'retention.ms': '-1', 'retention.bytes': '-1' };
     default:
       return {};

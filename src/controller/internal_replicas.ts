@@ -3,7 +3,7 @@ import { isActive, type BrokerImage } from '../metadata/cluster_image.ts';
 import { configResourceType } from '../metadata/configs_image.ts';
 import { metadataRecord } from '../metadata/metadata_record.ts';
 import type { MetadataRecord } from '../metadata/records.ts';
-import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../metadata/topic_image.ts';
+import { OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC } from '../metadata/topic_image.ts';
 import { configRecord } from '../protocol/schema/metadata/config_record.ts';
 import { isReassigning } from '../shared-memory/partition_columns.ts';
 import type { ImageView, PartitionOfTopic } from './cluster_view.ts';
@@ -15,6 +15,7 @@ import { isUsable } from './replica_placer.ts';
 const REPLICATION_KEYS: ReadonlyMap<string, string> = new Map([
   [OFFSETS_TOPIC, 'offsets.topic.replication.factor'],
   [TRANSACTIONS_TOPIC, 'transaction.state.log.replication.factor'],
+  [SHARE_STATE_TOPIC, 'share.coordinator.state.topic.replication.factor'],
 ]);
 export const INTERNAL_REPLICAS = 3;
 /** The default of `transaction.state.log.min.isr`. */

@@ -5,7 +5,7 @@ import { answerOf, argumentsOf, type Executor } from '../calls/executor.ts';
 import type { ErrorCode } from '../protocol/errors.ts';
 import type { Decoded, Encodable, Fields, Message } from '../protocol/schema_language.ts';
 import type { CoordinatorWords, PartitionStalls } from './coordinator_stalls.ts';
-import type { CoordinatorState, RecordSink } from './coordinator_state.ts';
+import type { CoordinatorState, PrunableLog, RecordSink } from './coordinator_state.ts';
 import type { StepQueue } from './step_queue.ts';
 import type { CoordinatorRow, Survey, Surveying } from './survey.ts';
 import type { Timeline } from './timeline.ts';
@@ -33,6 +33,7 @@ export interface CoordinatorContext<Record> {
   /** Returns the leader epoch of the partition. It can rise while the state lives. */
   readonly leaderEpoch: () => number;
   readonly records: RecordSink<Record>;
+  readonly ownLog: PrunableLog;
   readonly timeline: Timeline;
   readonly deadlines: Deadlines;
   readonly steps: StepQueue;

@@ -94,22 +94,33 @@ export interface CoordinatorWords {
   readonly retentionHarm: string;
   /** Follows "… because the disk of their log is full or has failed". */
   readonly diskHarm?: string;
+  /** True if the coordinator deletes old records itself. Its log must then not be compacted. */
+  readonly isPruned?: boolean;
 }
 
 export type StallMessages = ReturnType<typeof stallMessages>;
 
 /** Returns the messages of the stalls that all kinds of coordinators have. */
-export function stallMessages({ topic, subject, budgetConfig, retentionHarm, diskHarm = '' }: CoordinatorWords) {
+export function stallMessages({
+  topic,
+  subject,
+  budgetConfig,
+  retentionHarm,
+  diskHarm = '',
+  isPruned,
+}: CoordinatorWords) {
   const startReplicas = `start the brokers that have the other replicas, or lower min.insync.replicas of ${topic} if all its partitions have a leader`;
   return {
-    loading: `${subject} are unavailable while their log is loaded: wait, and if that takes long, check that ${topic} is being compacted`,
+    loading: `${subject} are unavailable while their log is loaded: wait${isPruned ? '' : `, and if that takes long, check that ${topic} is being compacted`}`,
     uncommitted: `${subject} are unavailable until enough replicas have the end of their log: ${startReplicas}`,
     unreadable: `${subject} are unavailable because their log cannot be read: let another replica lead the partition, or restore its files; trying again within 30 s`,
     oversized: `${subject} are unavailable because their log holds more than fits into the memory of the shard: raise ${budgetConfig}, or let another broker lead the partition`,
     notReplicated: `${subject} cannot commit because a replica in sync does not copy their log: check the brokers that have the other replicas, and that a controller is active`,
     tooFewReplicas: `${subject} cannot commit because too few replicas of their log are in sync: ${startReplicas}`,
     notStored: `${subject} cannot commit because the disk of their log is full or has failed${diskHarm}: free space, or replace the disk`,
-    retention: `${retentionHarm} because retention removes old records of ${topic}: set cleanup.policy=compact on this topic`,
+    retention: isPruned
+      ? `${retentionHarm} because retention or compaction removes records of ${topic}: set cleanup.policy=delete, retention.ms=-1 and retention.bytes=-1 on this topic`
+      : `${retentionHarm} because retention removes old records of ${topic}: set cleanup.policy=compact on this topic`,
   } as const;
 }
 

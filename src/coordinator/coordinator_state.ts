@@ -46,6 +46,14 @@ export interface CoordinatorState<Record> {
   unload(): void;
 }
 
+/** The log, for a state that deletes its old records itself. */
+export interface PrunableLog {
+  readonly startOffset: number;
+  readonly highWatermark: number;
+  /** Raises the start of the log, in the background. If that fails, `startOffset` stays. */
+  deleteBefore(offset: number): void;
+}
+
 /** Gets the outcome of a write: NONE once its records are committed, else the error of the log. */
 export type Settled = (errorCode: ErrorCode) => void;
 

@@ -56,7 +56,7 @@ export interface LedPartition {
   readonly rowEpoch: number;
   readonly partition: number;
   readonly leader: CoordinatorLeader;
-  /** Whether `cleanup.policy` of the topic includes `delete`, so that retention removes records which still count. */
+  /** Whether the configs of the topic remove records that still count. */
   readonly hasRetention: () => boolean;
 }
 
@@ -133,7 +133,14 @@ export class Coordinators {
         },
       });
       const leaderEpoch = (): number => leader.leaderEpoch;
-      const state: AnyState = kind.create({ ...shared, partition, leaderEpoch, records: writer, timeline });
+      const state: AnyState = kind.create({
+        ...shared,
+        partition,
+        leaderEpoch,
+        records: writer,
+        ownLog: leader,
+        timeline,
+      });
       return { writer, state };
     };
     const coordinator = new LogCoordinator({ ...this.#options, ...shared, slot, messages, report, create });

@@ -9,7 +9,7 @@ import { ErrorCode } from '../protocol/errors.ts';
 import { RECORDS_AT } from '../protocol/record_batch.ts';
 import { RecordBatchWriter, type BatchHeader } from '../protocol/record_batch_writer.ts';
 import type { PartitionStalls, StallMessages } from './coordinator_stalls.ts';
-import type { CoordinatorState, RecordSink, Settled, TransactionalProducer } from './coordinator_state.ts';
+import type { CoordinatorState, PrunableLog, RecordSink, Settled, TransactionalProducer } from './coordinator_state.ts';
 import { EncodedRecords } from './encoded_records.ts';
 import type { Change, Timeline } from './timeline.ts';
 
@@ -18,7 +18,7 @@ import type { Change, Timeline } from './timeline.ts';
  * rejects an append at once, `sink` hears that before the call returns. If it rejects one later, it also rejects all that
  * it has taken since.
  */
-export interface CoordinatorLeader {
+export interface CoordinatorLeader extends PrunableLog {
   /** `max.message.bytes` of the topic. */
   readonly batchBytesMax: number;
   readonly leaderEpoch: number;

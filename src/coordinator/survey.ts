@@ -72,6 +72,7 @@ export class SurveyTotals {
   oldestTransactionMs = 0;
   groupMemoryRatio = 0;
   transactionMemoryRatio = 0;
+  shareMemoryRatio = 0;
   groupTally: GroupTally = { rebalances: 0, commits: 0 };
   transactionTally: TransactionTally = { commits: 0, aborts: 0, timeouts: 0 };
 }

@@ -81,13 +81,15 @@ const EXACT_MAX = 16;
 export const OFFSETS_TOPIC = '__consumer_offsets';
 /** Stores the state of each transactional id. */
 export const TRANSACTIONS_TOPIC = '__transaction_state';
+/** Stores which records each share group has dealt with. */
+export const SHARE_STATE_TOPIC = '__share_group_state';
 
 /** A topic in which coordinators store their state. The broker creates it at first use, and chooses its replicas. */
-export type CoordinatorTopic = typeof OFFSETS_TOPIC | typeof TRANSACTIONS_TOPIC;
+export type CoordinatorTopic = typeof OFFSETS_TOPIC | typeof TRANSACTIONS_TOPIC | typeof SHARE_STATE_TOPIC;
 
 export function isCoordinatorTopic(name: string | null): name is CoordinatorTopic {
-  return name === OFFSETS_TOPIC || name === TRANSACTIONS_TOPIC;
+  return name === OFFSETS_TOPIC || name === TRANSACTIONS_TOPIC || name === SHARE_STATE_TOPIC;
 }
 
 /** Topics of the broker itself. Clients cannot write to them, and none is created as an ordinary topic on first use. */
-export const INTERNAL_TOPICS: ReadonlySet<string> = new Set([OFFSETS_TOPIC, TRANSACTIONS_TOPIC, '__share_group_state']);
+export const INTERNAL_TOPICS: ReadonlySet<string> = new Set([OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SHARE_STATE_TOPIC]);

@@ -6,7 +6,7 @@ const GROUP_STATE: Label = {
   bound: 'Empty, PreparingRebalance, CompletingRebalance, NotReady, Assigning, Reconciling and Stable',
 };
 const GROUP_TYPE: Label = { name: 'type', bound: 'classic, consumer and streams' };
-const KIND: Label = { name: 'kind', bound: 'groups and transactions' };
+const KIND: Label = { name: 'kind', bound: 'groups, transactions and shares' };
 
 /** The names that begin with `kafka_consumergroup` are those of kafka_exporter. */
 export const LAG_METRICS = {
@@ -104,13 +104,13 @@ export const TRANSACTION_METRICS = {
 export const COORDINATOR_METRICS = {
   partitions: gauge(
     'millrace_coordinator_partitions',
-    'Partitions of __consumer_offsets and __transaction_state that the node leads. Only a serving one answers its clients.',
+    'Partitions of __consumer_offsets, __transaction_state and __share_group_state that the node leads. Only a serving one answers its clients.',
     KIND,
     { name: 'state', bound: 'loading, serving and failed' },
   ),
   memory: gauge(
     'millrace_coordinator_memory_ratio',
-    'The used part of millrace.groups.bytes.max or millrace.transactions.bytes.max, in the shard that uses most.',
+    'The used part of millrace.groups.bytes.max, millrace.transactions.bytes.max or millrace.shares.bytes.max, in the shard that uses most.',
     KIND,
   ),
 };

@@ -32,8 +32,9 @@ export interface ShardProgram {
 }
 
 const SHARD_HEAP_MB = 1000;
-/** Transactional ids may take so much before the heap grows for them. */
+/** Transactional ids and share partitions may take so much before the heap grows for them. */
 const TRANSACTIONS_MB = 256;
+const SHARES_MB = 128;
 
 /**
  * Heap limits of a shard without its consumer groups. The heap holds the connections and the metadata image. Frames,
@@ -51,11 +52,17 @@ export const shardLimitsDefault: Required<ResourceLimits> = {
 };
 
 /**
- * Returns the limits of a shard whose consumer groups and transactional ids may take so many bytes. The default heap
- * stays below 2 GiB, from where V8 lets garbage grow to four times the live objects instead of twice.
+ * Returns the limits of a shard whose groups, transactional ids and share partitions may take so many bytes. The default
+ * heap stays below 2 GiB, from where V8 lets garbage grow to four times the live objects instead of twice.
  */
-export function shardLimits(groupBytes: number, transactionBytes: number): Required<ResourceLimits> {
-  const moreMb = groupBytes / 2 ** 20 + Math.max(0, transactionBytes / 2 ** 20 - TRANSACTIONS_MB);
+export function shardLimits(
+  groupBytes: number,
+  transactionBytes: number,
+  shareBytes: number,
+): Required<ResourceLimits> {
+  const excessMb = (bytes: number, includedMb: number): number => Math.max(0, bytes / 2 ** 20 - includedMb);
+  const moreMb =
+    excessMb(groupBytes, 0) + excessMb(transactionBytes, TRANSACTIONS_MB) + excessMb(shareBytes, SHARES_MB);
   const maxOldGenerationSizeMb = SHARD_HEAP_MB + Math.ceil(moreMb);
   return { ...shardLimitsDefault, maxOldGenerationSizeMb };
 }

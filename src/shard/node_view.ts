@@ -33,6 +33,12 @@ export function nodeView(
       segmentBytes: config.transactions.topicSegmentBytes,
       minInsyncReplicas: config.transactions.topicMinInsyncReplicas,
     },
+    shareStateTopic: {
+      partitions: config.shares.topicPartitions,
+      replicationFactor: config.shares.topicReplicationFactor,
+      segmentBytes: config.shares.topicSegmentBytes,
+      minInsyncReplicas: config.shares.topicMinInsyncReplicas,
+    },
     written: config.written,
     fetchBytesMax: config.network.fetchBytesMax,
     groupProtocols: config.groupProtocols,

@@ -6,9 +6,11 @@ import { Coordinators } from '../coordinator/coordinators.ts';
 import { groupKind } from '../coordinator/group/group_kind.ts';
 import type { TopicNames } from '../coordinator/group/topic_names.ts';
 import type { CoordinatorLeader } from '../coordinator/record_writer.ts';
+import { shareKind } from '../coordinator/share/share_kind.ts';
 import { transactionKind } from '../coordinator/transaction/transaction_kind.ts';
 import { toProducerId } from '../log/producer_id.ts';
 import type { MetadataImage } from '../metadata/metadata_image.ts';
+import { SHARE_STATE_TOPIC } from '../metadata/topic_image.ts';
 import { FROM_COORDINATOR } from '../partition/append_origin.ts';
 import type { ShardPorts } from '../port/shard_ports.ts';
 import type { Authorizer } from '../security/authorizer/authorizer.ts';
@@ -36,7 +38,7 @@ interface ShardCoordinatorsOptions {
   readonly wakeUnlessInTurn: () => void;
 }
 
-/** Builds the part of a shard that coordinates groups and transactions, and that tells the HTTP thread of them. */
+/** Builds the part of a shard that coordinates groups, transactions and share partitions, and that tells the HTTP thread of them. */
 export function buildCoordinators(
   options: ShardCoordinatorsOptions,
   { reading }: ShardReplicas,
@@ -74,7 +76,12 @@ export function buildCoordinators(
     offsetsPartitions: config.groups.offsetsTopicPartitions,
   });
   const loading = { table: memory.table, reader: reading.reader, codecs, kernels };
-  const kinds = [groups, transactions];
+  const shares = shareKind({
+    clock,
+    config: config.shares,
+    partitionCount: (id) => image.topicById(id)?.partitionCount ?? 0,
+  });
+  const kinds = [groups, transactions, shares];
   const coordinators = new Coordinators({
     kinds,
     clock,
@@ -90,7 +97,7 @@ export function buildCoordinators(
   return coordinators;
 }
 
-/** Starts the coordinator of a partition that this node leads from now on, if it stores groups or transactions. */
+/** Starts the coordinator of a partition that this node leads from now on, if the partition has one. */
 export function startCoordinator(coordinators: Coordinators, replica: Replica, appends: LeaderAppends): void {
   const { topic, slot, partition } = replica.identity;
   if (!coordinators.coordinates(topic)) return;
@@ -99,9 +106,18 @@ export function startCoordinator(coordinators: Coordinators, replica: Replica, a
     slot,
     rowEpoch: replica.rowEpoch,
     partition,
-    hasRetention: () => replica.topicConfig.cleanupPolicy.includes('delete'),
+    hasRetention: () => losesRecords(replica),
     leader: coordinatorLeader(replica, appends),
   });
+}
+
+function losesRecords({ identity, topicConfig }: Replica): boolean {
+  const { cleanupPolicy, retentionMs, retentionBytes } = topicConfig;
+  if (identity.topic !== SHARE_STATE_TOPIC) return cleanupPolicy.includes('delete');
+  return (
+    cleanupPolicy.includes('compact') ||
+    (cleanupPolicy.includes('delete') && Math.max(retentionMs, retentionBytes) >= 0)
+  );
 }
 
 /** Returns the leader of a replica as its coordinator sees it. */
@@ -115,6 +131,13 @@ function coordinatorLeader(replica: Replica, appends: LeaderAppends): Coordinato
     get leaderEpoch() {
       return replica.leader?.leaderEpoch ?? -1;
     },
+    get startOffset() {
+      return replica.leader?.log.logStartOffset ?? 0;
+    },
+    get highWatermark() {
+      return replica.leader?.highWatermark ?? 0;
+    },
+    deleteBefore: (offset) => replica.leader?.deleteRecords(offset, () => {}),
     append: (batch, sink, ref) =>
       appends.appendHere(slot, rowEpoch, batch, 0, batch.position, -1, FROM_COORDINATOR, sink, ref, 0),
     appendMarker: (marker, sink, ref) => appends.appendMarker(slot, rowEpoch, marker, sink, ref),

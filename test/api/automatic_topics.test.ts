@@ -117,7 +117,7 @@ test('the status stops blaming the configs when another broker is up, even if no
   };
   clearedWith(false);
   deepEqual(clearedWith(false, true), []);
-  deepEqual(clearedWith(false, false), ['consumer groups', 'transactions']);
+  deepEqual(clearedWith(false, false), ['consumer groups', 'transactions', 'share groups']);
   deepEqual(clearedWith(false, false), []);
 });
 

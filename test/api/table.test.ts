@@ -23,6 +23,7 @@ const SERVED_BY: Readonly<Record<string, object>> = {
   "the groups' coordinators, gathered": { executes: 'coordinator', isForwarded: false, asksOwners: false },
   "the transaction's coordinator": { executes: 'coordinator', isForwarded: false, asksOwners: false },
   "the transactions' coordinators, gathered": { executes: 'coordinator', isForwarded: false, asksOwners: false },
+  'the share coordinators, gathered': { executes: 'coordinator', isForwarded: false, asksOwners: false },
   'control, which gets the request unchanged': { executes: 'control', isForwarded: false, asksOwners: false },
   'control, with the handler of the request inside': { executes: 'control', isForwarded: false, asksOwners: false },
   'control, forwarded': { executes: 'control', isForwarded: true, asksOwners: false },

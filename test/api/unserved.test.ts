@@ -5,7 +5,6 @@ import { codecOf } from '../../src/protocol/codec.ts';
 import { ErrorCode } from '../../src/protocol/errors.ts';
 import { fetchRequest } from '../../src/protocol/schema/01_fetch.ts';
 import { listOffsetsRequest } from '../../src/protocol/schema/02_list_offsets.ts';
-import { findCoordinatorRequest } from '../../src/protocol/schema/10_find_coordinator.ts';
 import { saslHandshakeRequest } from '../../src/protocol/schema/17_sasl_handshake.ts';
 import { describeAclsRequest, describeAclsResponse } from '../../src/protocol/schema/29_describe_acls.ts';
 import { createAclsRequest, createAclsResponse } from '../../src/protocol/schema/30_create_acls.ts';
@@ -34,7 +33,6 @@ const fetchFrom = (rackId: string): Uint8Array =>
 test('each kind of thing that is not served is logged once, with the client', () => {
   const shard = new SmallShard({ hasReplicaSelector: true });
   const kinds: readonly [Uint8Array, RegExp][] = [
-    [frameOf(findCoordinatorRequest, 4, 1, { coordinatorKeys: ['a'], keyType: 2 }), /for share groups,/],
     [frameOf(saslHandshakeRequest, 1, 1, { mechanism: 'PLAIN' }), /for SASL on a listener/],
     [frameOf(listOffsetsRequest, 1, 1, { replicaId: -1, topics: [] }).fill(0, 6, 8), /for ListOffsets version 0,/],
     [fetchFrom('a'), /for a replica in its rack,/],

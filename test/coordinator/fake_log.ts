@@ -34,14 +34,30 @@ export class FakeLog implements CoordinatorLeader {
   rejection: ErrorCode = ErrorCode.NONE;
   readonly batches: StoredBatch[] = [];
   endOffset = 0;
-  /** Null if everything that is stored is committed. */
-  highWatermark: number | null = null;
+  #highWatermark: number | null = null;
   /** Appends without an outcome, oldest first. */
   readonly waiting: WaitingAppend[] = [];
   /** Status that reads return instead of data; null if they succeed. */
   readFailure: ReadStatus | null = null;
   /** Reads that have not been answered yet. */
   readonly #events: (() => void)[] = [];
+
+  get highWatermark(): number {
+    return this.#highWatermark ?? this.endOffset;
+  }
+
+  /** Null means that everything that is stored is committed. */
+  set highWatermark(offset: number | null) {
+    this.#highWatermark = offset;
+  }
+
+  get startOffset(): number {
+    return this.batches[0]?.baseOffset ?? this.endOffset;
+  }
+
+  deleteBefore(offset: number): void {
+    while ((this.batches[1]?.baseOffset ?? this.endOffset) <= offset && this.batches.length > 0) this.batches.shift();
+  }
 
   append(batch: ByteWriter, sink: AppendSink, ref: number): void {
     if (this.rejection === ErrorCode.NONE) this.waiting.push({ batch, sink, ref });
@@ -97,9 +113,9 @@ export class FakeLog implements CoordinatorLeader {
   get tools(): LogLoaderTools {
     const table = {
       snapshot: (_slot: number, row: RowSnapshot): boolean => {
-        row.logStartOffset = this.batches[0]?.baseOffset ?? 0;
+        row.logStartOffset = this.startOffset;
         row.logEndOffset = this.endOffset;
-        row.highWatermark = this.highWatermark ?? this.endOffset;
+        row.highWatermark = this.highWatermark;
         return true;
       },
     };

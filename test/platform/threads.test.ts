@@ -173,7 +173,8 @@ test('a prepared thread that has died early is reported when it is spawned', asy
   assert.equal(failure?.message, 'no such program');
 });
 
-test('the heap of a shard stays below 2 GiB with the default budgets, and grows with that of the transactions', () => {
-  const heapMb = (transactionsMb: number) => shardLimits(2 ** 30, transactionsMb * 2 ** 20).maxOldGenerationSizeMb;
-  assert.deepEqual([heapMb(256), heapMb(1256)], [2024, 3024]);
+test('the heap of a shard stays below 2 GiB with the default budgets, and grows with those of transactions and share partitions', () => {
+  const heapMb = (transactionsMb: number, sharesMb = 128) =>
+    shardLimits(2 ** 30, transactionsMb * 2 ** 20, sharesMb * 2 ** 20).maxOldGenerationSizeMb;
+  assert.deepEqual([heapMb(256), heapMb(1256), heapMb(256, 228)], [2024, 3024, 2124]);
 });

@@ -19,6 +19,8 @@ const recordedSettings = {
   'offsets.topic.num.partitions': 2,
   'transaction.state.log.num.partitions': 2,
   'transaction.state.log.min.isr': 1,
+  'share.coordinator.state.topic.num.partitions': 2,
+  'share.coordinator.state.topic.min.isr': 1,
   'sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512',
 };
 

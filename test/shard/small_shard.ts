@@ -453,6 +453,7 @@ const nodeView: Omit<NodeView, 'hasReplicaSelector' | 'isFirstUnserved'> = {
   endpoint: (listener) => ({ host: 'localhost', port: 9092 + listener }),
   topicDefaults: { autoCreate: true, onFirstUse: { numPartitions: -1, replicationFactor: -1 } },
   offsetsTopic: { partitions: 2, replicationFactor: null, segmentBytes: 1024 },
+  shareStateTopic: { partitions: 50, replicationFactor: null, segmentBytes: 1 << 20 },
   transactionsTopic: { partitions: 2, replicationFactor: null, segmentBytes: 1024, minInsyncReplicas: null },
   written: [],
   fetchBytesMax: 50 * KIB * KIB,

@@ -174,6 +174,11 @@ export class SimGroupHost {
       leader: {
         batchBytesMax: this.log.batchBytesMax,
         leaderEpoch: 0,
+        startOffset: 0,
+        highWatermark: 0,
+        deleteBefore: () => {
+          throw new Error('groups do not prune their log');
+        },
         appendMarker: noTransactions,
         beginVerification: noTransactions,
         checkTransactional: noTransactions,

@@ -41,6 +41,7 @@ export const MILLRACE_KEYS = [
   ['millrace.secure', 'BOOLEAN', 'false', ANY, 'HIGH', 'read-only'],
   ['millrace.seeds', 'LIST', null, NOT_EMPTY, 'HIGH', 'read-only'],
   ['millrace.shards', 'INT', null, between(1, 62), 'HIGH', 'read-only'],
+  ['millrace.shares.bytes.max', 'LONG', '33554432', between(1_048_576, 2_147_483_648), 'MEDIUM', 'read-only'],
   ['millrace.ssl.allowed.directories', 'LIST', '', ANY, 'LOW', 'read-only'],
   ['millrace.ssl.dynamic.enable', 'BOOLEAN', 'true', ANY, 'LOW', 'read-only'],
   ['millrace.start.timeout.ms', 'LONG', '60000', atLeast(1), 'LOW', 'read-only'],
@@ -121,6 +122,8 @@ export const MILLRACE_EFFECTS: Readonly<Record<(typeof MILLRACE_KEYS)[number][0]
     'Addresses (host:port) at which the first nodes of a cluster listen for controllers, the same list on all nodes. They form the cluster, and later nodes join it.',
   'millrace.shards':
     'Number of threads that serve connections and partitions. Default: one for each available core, but one on two cores.',
+  'millrace.shares.bytes.max':
+    'Memory of each shard for the stored progress of share groups. Beyond it their new partitions are refused.',
   'millrace.ssl.allowed.directories':
     'Directories in which key stores and trust stores may lie that are named at run time. Those of the stores in the start file are always allowed.',
   'millrace.ssl.dynamic.enable':

@@ -1,7 +1,7 @@
 import type { Lag } from '../../admin/lag/lag_meter.ts';
 import type { Counts, SurveyTotals } from '../../coordinator/survey.ts';
 import { PHASES } from '../../coordinator/transaction/transaction.ts';
-import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../metadata/topic_image.ts';
+import { OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC } from '../../metadata/topic_image.ts';
 import {
   COORDINATOR_METRICS,
   GROUP_METRICS,
@@ -109,10 +109,12 @@ export function writeTotals(
   exposition.begin(COORDINATOR_METRICS.partitions);
   counted(COORDINATOR_STATES, (shard) => shard.partitions[OFFSETS_TOPIC], 'groups');
   counted(COORDINATOR_STATES, (shard) => shard.partitions[TRANSACTIONS_TOPIC], 'transactions');
+  counted(COORDINATOR_STATES, (shard) => shard.partitions[SHARE_STATE_TOPIC], 'shares');
   const ofGroups = most((shard) => shard.groupMemoryRatio);
   labelled(COORDINATOR_METRICS.memory, {
     groups: ofGroups,
     transactions: most((shard) => shard.transactionMemoryRatio),
+    shares: most((shard) => shard.shareMemoryRatio),
   });
   const commit = sum((shard) => shard.transactionTally.commits);
   labelled(TRANSACTION_METRICS.completed, { commit, abort: sum((shard) => shard.transactionTally.aborts) });

@@ -1,0 +1,14 @@
+import { Call } from '../calls/table.ts';
+import { shareStateHandler } from './share_state_request.ts';
+
+/**
+ * ReadShareGroupState (84), versions 0 to 0: KIP-932.
+ *
+ * Gives the leader of a partition its state, and fences the former leaders.
+ *
+ *     served by  the share coordinators, gathered
+ *     bound      100,000 partitions, millrace.shares.bytes.max
+ *     errors     COORDINATOR_LOAD_IN_PROGRESS COORDINATOR_NOT_AVAILABLE NOT_COORDINATOR INVALID_REQUEST
+ *                FENCED_LEADER_EPOCH UNKNOWN_TOPIC_OR_PARTITION CLUSTER_AUTHORIZATION_FAILED
+ */
+export const readShareGroupStateHandler = shareStateHandler(Call.ReadShareGroupState);

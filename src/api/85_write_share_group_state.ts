@@ -1,0 +1,14 @@
+import { Call } from '../calls/table.ts';
+import { shareStateHandler } from './share_state_request.ts';
+
+/**
+ * WriteShareGroupState (85), versions 0 to 1: KIP-932, KIP-1226.
+ *
+ * Stores what has become of some records. Answers once that is committed.
+ *
+ *     served by  the share coordinators, gathered
+ *     bound      100,000 partitions, millrace.shares.bytes.max
+ *     errors     COORDINATOR_LOAD_IN_PROGRESS COORDINATOR_NOT_AVAILABLE NOT_COORDINATOR INVALID_REQUEST
+ *                FENCED_LEADER_EPOCH FENCED_STATE_EPOCH UNKNOWN_TOPIC_OR_PARTITION CLUSTER_AUTHORIZATION_FAILED
+ */
+export const writeShareGroupStateHandler = shareStateHandler(Call.WriteShareGroupState);

@@ -1,0 +1,70 @@
+import type { EncodedCall } from '../calls/call_kind.ts';
+import { codecOf } from '../protocol/codec.ts';
+import { ErrorCode } from '../protocol/errors.ts';
+import type { Encodable, Fields, Message } from '../protocol/schema_language.ts';
+import { coordinatorKeyOf, failedPartition, type ShareStateRequest } from '../protocol/share_partition.ts';
+import { Operation } from '../security/authorizer/operations.ts';
+import { askCoordinators } from './coordinator_request.ts';
+import { clusterDenial, DENIED_MESSAGE } from './denials.ts';
+import type { ApiHandler, ApiHost } from './host.ts';
+import type { Request } from './request.ts';
+
+interface ShareStateResponse {
+  readonly results: readonly { readonly partitions: readonly object[] }[];
+}
+
+/**
+ * Returns the handler of a request that brokers send to a share coordinator. Each partition that it names can belong to
+ * another partition of `__share_group_state`, so its coordinator is asked about it alone.
+ */
+export function shareStateHandler<Q extends Fields, R extends Fields>(kind: EncodedCall<Q, R>): ApiHandler {
+  return {
+    handle(request: Request, host: ApiHost): void {
+      const { apiVersion } = request;
+      const body = codecOf(kind.request).decode(host.body(request), apiVersion) as ShareStateRequest | null;
+      if (body === null) return host.closeConnection(request, `a malformed ${kind.name} request`);
+      const { groupId } = body;
+      const denied = clusterDenial(request, host, Operation.ClusterAction);
+      const topics = denied === ErrorCode.NONE && isIgnored(body) ? [] : body.topics;
+      const parts = topics.flatMap(({ topicId, partitions }) => partitions.map((asked) => ({ topicId, asked })));
+      if (parts.length * (PART_BYTES + groupId.length) > PARTS_BYTES_MAX || !host.holdDecoded(request)) {
+        return host.closeConnection(request, `a ${kind.name} request with more partitions than fit into the memory`);
+      }
+      const failed = (index: number, errorCode: ErrorCode, errorMessage?: string): object =>
+        failedPartition(parts[index]!.asked.partition, errorCode, errorMessage);
+      askCoordinators(request, host, {
+        keys: parts.map(({ topicId, asked }) => coordinatorKeyOf({ groupId, topicId, partition: asked.partition })),
+        kind,
+        apiVersion,
+        deniedAnswerOf: (index) => (denied === ErrorCode.NONE ? null : failed(index, denied, DENIED_MESSAGE)),
+        bodyOf(index) {
+          const { topicId, asked } = parts[index]!;
+          return { groupId, topics: [{ topicId, partitions: [asked] }] } as unknown as Encodable<Message<Q>>;
+        },
+        hasDetails: () => true,
+        answerOf: (index, response) =>
+          (response as ShareStateResponse | null)?.results[0]?.partitions[0] ??
+          failed(index, ErrorCode.COORDINATOR_NOT_AVAILABLE),
+        write(answers) {
+          let end = 0;
+          const results = topics.map(({ topicId, partitions }) => ({
+            topicId,
+            partitions: answers.slice(end, (end += partitions.length)),
+          }));
+          codecOf(kind.response).encode(host.beginResponse(request), apiVersion, { results } as unknown as Encodable<
+            Message<R>
+          >);
+        },
+      });
+    },
+  };
+}
+
+/** Apache Kafka answers such a request without any result. */
+function isIgnored({ groupId, topics }: ShareStateRequest): boolean {
+  return groupId === '' || topics.some(({ partitions }) => partitions.length === 0);
+}
+
+/** Each partition becomes a call that repeats the group's id. With short ids, a request may have 100,000 partitions. */
+const PART_BYTES = 256;
+const PARTS_BYTES_MAX = 32 * 1024 * 1024;

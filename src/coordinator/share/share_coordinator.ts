@@ -1,0 +1,201 @@
+import { ErrorCode } from '../../protocol/errors.ts';
+import type { SharePartition } from '../../protocol/share_partition.ts';
+import { errorAfterOtherWrites } from '../client_errors.ts';
+import type { CoordinatorContext } from '../coordinator_kind.ts';
+import type { CoordinatorState } from '../coordinator_state.ts';
+import type { MemoryBudget } from '../memory_budget.ts';
+import { LogUpkeep } from './log_upkeep.ts';
+import type { ShareHost } from './share_host.ts';
+import { shareFormat, snapshotBytesBound, type ShareRecord } from './share_records.ts';
+import { memoryOf, ShareStore, snapshotOf, updated, type ShareState } from './share_store.ts';
+import { combine, type StateBatch } from './state_batches.ts';
+
+/** What a request leads to. `state` is for the requests that read, and is missing if the share partition has none. */
+export interface Outcome {
+  readonly errorCode: ErrorCode;
+  readonly errorMessage?: string;
+  readonly state?: ShareState | undefined;
+}
+
+export type Done = (outcome: Outcome) => void;
+
+/** What the leader of a share partition writes. An epoch of -1 is not checked, and a start offset of -1 changes nothing. */
+interface StateChange {
+  readonly stateEpoch: number;
+  readonly leaderEpoch: number;
+  readonly startOffset: number;
+  readonly deliveryCompleteCount: number;
+  readonly stateBatches: readonly StateBatch[];
+}
+
+/** The state of one partition of `__share_group_state`. */
+export class ShareCoordinator implements CoordinatorState<ShareRecord> {
+  readonly format = shareFormat;
+  readonly #context: CoordinatorContext<ShareRecord>;
+  readonly #host: ShareHost;
+  readonly #budget: MemoryBudget;
+  readonly #store: ShareStore;
+  readonly #upkeep: LogUpkeep;
+
+  constructor(context: CoordinatorContext<ShareRecord>, host: ShareHost, budget: MemoryBudget) {
+    this.#context = context;
+    this.#host = host;
+    this.#budget = budget;
+    this.#store = new ShareStore(context.timeline, budget);
+    this.#upkeep = new LogUpkeep(context, host, this.#store);
+  }
+
+  /** Creates the state of a share partition, or resets it. With the start offset -1, its leader will choose one. */
+  initialize(
+    key: SharePartition,
+    { stateEpoch, startOffset }: Pick<StateChange, 'stateEpoch' | 'startOffset'>,
+    done: Done,
+  ): void {
+    const old = this.#store.latest(key);
+    const refusal = isFenced(stateEpoch, old?.stateEpoch) ? FENCED_STATE : this.#checkPartition(key);
+    if (refusal !== null) return this.#finish(refusal, done);
+    // This request was repeated. If it came late, a reset would make the leader choose again, and skip records.
+    if (startOffset === -1 && stateEpoch === old?.stateEpoch) return this.#finish(SUCCESS, done);
+    if (old === undefined && this.#budget.usedBytes >= this.#host.config.bytesMax) return done(this.#lackMemory(key));
+    const wallMs = this.#host.clock.wallMs();
+    const snapshot = {
+      snapshotEpoch: (old?.snapshotEpoch ?? -1) + 1,
+      stateEpoch: Math.max(stateEpoch, old?.stateEpoch ?? -1),
+      leaderEpoch: old?.leaderEpoch ?? 0,
+      startOffset,
+      deliveryCompleteCount: startOffset === -1 ? -1 : 0,
+      createTimestamp: wallMs,
+      writeTimestamp: wallMs,
+      stateBatches: [],
+    };
+    this.#finish(SUCCESS, done, { key, snapshot });
+  }
+
+  /**
+   * Gives a leader the state, and fences its predecessors. This writes a record even if the epoch stays: a coordinator that is
+   * cut off does not know that its state is outdated, but it cannot commit.
+   */
+  read(key: SharePartition, leaderEpoch: number, done: Done): void {
+    const deliveryCompleteCount = this.#store.latest(key)?.deliveryCompleteCount ?? -1;
+    this.write(key, { stateEpoch: -1, leaderEpoch, startOffset: -1, deliveryCompleteCount, stateBatches: [] }, done);
+  }
+
+  write(key: SharePartition, change: StateChange, done: Done): void {
+    const old = this.#store.latest(key);
+    if (old === undefined) return this.#finish(key.partition < 0 ? NEGATIVE_PARTITION : UNINITIALIZED, done);
+    // Batches that overlap can combine to twice as many.
+    const refusal =
+      refusalOf(change, old) ?? this.#checkPartition(key) ?? this.#checkSize(key, 2 * change.stateBatches.length);
+    if (refusal !== null) return this.#finish(refusal, done);
+    // A later write can have overtaken this one. The count belongs to the start offset.
+    const { startOffset, deliveryCompleteCount } =
+      change.startOffset >= 0 && change.startOffset < old.startOffset ? old : change;
+    const { snapshotEpoch } = old;
+    const leaderEpoch = Math.max(old.leaderEpoch, change.leaderEpoch);
+    const stateBatches = combine([], change.stateBatches, Math.max(startOffset, old.startOffset));
+    const update = { snapshotEpoch, leaderEpoch, startOffset, deliveryCompleteCount, stateBatches };
+    const next = updated(old, update);
+    const excess = memoryOf(next) > memoryOf(old) ? this.#checkGrowth(next) : null;
+    if (excess !== null) return done(excess);
+    const { clock, config } = this.#host;
+    const isDue = old.updates >= config.updatesPerSnapshot;
+    const wallMs = clock.wallMs();
+    const record = isDue ? snapshotOf({ ...next, createTimestamp: wallMs }, wallMs) : { key, update };
+    this.#finish({ ...SUCCESS, state: next }, done, record);
+  }
+
+  summarize(key: SharePartition, done: Done): void {
+    this.#finish(this.#checkPartition(key) ?? { ...SUCCESS, state: this.#store.latest(key) }, done);
+  }
+
+  delete(key: SharePartition, done: Done): void {
+    const refusal = this.#checkPartition(key);
+    if (refusal !== null || this.#store.latest(key) === undefined) this.#finish(refusal ?? SUCCESS, done);
+    else this.#finish(SUCCESS, done, { key, snapshot: null });
+  }
+
+  /** Writes the record, if any, and then answers. A refusal waits for the records in flight too, because it may rely on them. */
+  #finish(outcome: Outcome, done: Done, record?: ShareRecord): void {
+    this.#context.records.write(record === undefined ? [] : [record], (errorCode) =>
+      done(errorCode === ErrorCode.NONE ? outcome : { errorCode: errorAfterOtherWrites(errorCode) }),
+    );
+  }
+
+  #checkPartition({ topicId, partition }: SharePartition): Outcome | null {
+    if (partition < 0) return NEGATIVE_PARTITION;
+    return partition < this.#host.partitionCount(topicId) ? null : { errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION };
+  }
+
+  /** A state that does not fit into one snapshot would keep the log from ever being pruned. */
+  #checkGrowth({ key, stateBatches }: ShareState): Outcome | null {
+    if (this.#budget.usedBytes >= this.#host.config.bytesMax * GROWTH_SHARE) return this.#lackMemory(key);
+    return this.#checkSize(key, stateBatches.length);
+  }
+
+  #checkSize(key: SharePartition, ranges: number): Outcome | null {
+    const { records, stalls } = this.#context;
+    const { batchBytesMax } = records;
+    if (snapshotBytesBound(key, ranges) <= batchBytesMax) return null;
+    stalls.rejected('size', TOO_MANY_BATCHES, { group: key.groupId, ranges, batchBytesMax });
+    return { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, errorMessage: TOO_MANY_BATCHES };
+  }
+
+  #lackMemory({ groupId }: SharePartition): Outcome {
+    const fields = { group: groupId, usedBytes: this.#budget.usedBytes, bytesMax: this.#host.config.bytesMax };
+    this.#context.stalls.rejected('budget', BUDGET_USED, fields);
+    return { errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE, errorMessage: BUDGET_USED };
+  }
+
+  replay(record: ShareRecord): void {
+    this.#store.replay(record);
+  }
+
+  get isTooLarge(): boolean {
+    return this.#budget.usedBytes > this.#host.config.loadedBytesMax;
+  }
+
+  loaded(): void {
+    this.#upkeep.start();
+  }
+
+  topicsDeleted(): void {
+    this.#upkeep.forgetDeletedTopics();
+  }
+
+  /** Requests wait only for the log. */
+  answerWaiting(): void {}
+
+  unload(): void {
+    this.#upkeep.close();
+    this.#store.close();
+  }
+}
+
+function refusalOf(
+  { leaderEpoch, stateEpoch, startOffset, stateBatches }: StateChange,
+  state: ShareState,
+): Outcome | null {
+  if (isFenced(leaderEpoch, state.leaderEpoch)) return { errorCode: ErrorCode.FENCED_LEADER_EPOCH };
+  if (isFenced(stateEpoch, state.stateEpoch)) return FENCED_STATE;
+  const isSound = stateBatches.every(({ firstOffset, lastOffset }) => firstOffset >= 0 && firstOffset <= lastOffset);
+  return isSound && startOffset >= -1 ? null : invalid('An offset is negative, or a batch ends before it begins.');
+}
+
+function isFenced(epoch: number, current = -1): boolean {
+  return epoch !== -1 && epoch < current;
+}
+
+function invalid(errorMessage: string): Outcome {
+  return { errorCode: ErrorCode.INVALID_REQUEST, errorMessage };
+}
+
+const SUCCESS: Outcome = { errorCode: ErrorCode.NONE };
+const FENCED_STATE: Outcome = { errorCode: ErrorCode.FENCED_STATE_EPOCH };
+const NEGATIVE_PARTITION = invalid('The partition is negative.');
+const UNINITIALIZED = invalid('The share partition has no state. Its group has yet to create it, or has deleted it.');
+/** Known share partitions may grow beyond `millrace.shares.bytes.max` by a quarter, so that new ones do not stop them. */
+const GROWTH_SHARE = 5 / 4;
+const TOO_MANY_BATCHES =
+  'a share group cannot store its progress because the state of a partition would not fit into one record: raise max.message.bytes of __share_group_state';
+const BUDGET_USED =
+  'share groups cannot store new partitions or more progress because they have used up their memory: delete unused share groups, or raise millrace.shares.bytes.max';
