@@ -42,8 +42,8 @@ export class FindCoordinatorHandler implements ApiHandler {
     if (body === null) return host.closeConnection(request, 'a malformed FindCoordinator request');
     const keys = request.apiVersion >= SEVERAL_KEYS_FROM ? body.coordinatorKeys : [body.key];
     const type = KEY_TYPES[body.keyType];
-    if (type === undefined || request.apiVersion < type.fromVersion)
-      return respondToKeys(request, host, keys, unknownType);
+    const isKnown = type !== undefined && request.apiVersion >= type.fromVersion;
+    if (!isKnown) return respondToKeys(request, host, keys, unknownType);
     const { topic: name, operation, resource, resourceOf, normalize } = type;
     const isNew = host.image.topicByName(name) === undefined;
     const answer = (): void => {
@@ -55,8 +55,7 @@ export class FindCoordinatorHandler implements ApiHandler {
         const errorCode = denial(request, host, operation, resource, resourceOf(key));
         if (errorCode !== ErrorCode.NONE) return rejection(key, errorCode, DENIED_MESSAGE);
         const normal = normalize(key);
-        if (normal === null)
-          return rejection(key, ErrorCode.INVALID_REQUEST, 'The key must be GROUP:TOPIC_ID:PARTITION.');
+        if (normal === null) return rejection(key, ErrorCode.INVALID_REQUEST, MALFORMED_KEY);
         return { ...this.#find(normal, topic, nodes, brokers, host), key };
       });
     };
@@ -120,5 +119,6 @@ const KEY_TYPES = [
     normalize: normalCoordinatorKey,
   } as const,
 ];
+const MALFORMED_KEY = 'The key must be GROUP:TOPIC_ID:PARTITION.';
 /** KIP-699 */
 const SEVERAL_KEYS_FROM = 4;
