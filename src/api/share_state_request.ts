@@ -9,6 +9,10 @@ import { clusterDenial, DENIED_MESSAGE } from './denials.ts';
 import type { ApiHandler, ApiHost } from './host.ts';
 import type { Request } from './request.ts';
 
+interface PartitionResult {
+  readonly errorCode: ErrorCode;
+}
+
 interface ShareStateResponse {
   readonly results: readonly { readonly partitions: readonly object[] }[];
 }
@@ -45,7 +49,10 @@ export function shareStateHandler<Q extends Fields, R extends Fields>(kind: Enco
         answerOf: (index, response) =>
           (response as ShareStateResponse | null)?.results[0]?.partitions[0] ??
           failed(index, ErrorCode.COORDINATOR_NOT_AVAILABLE),
-        write(answers) {
+        write(separate) {
+          // These names leave out the group's id, which can be too long for the key of a map.
+          const nameOf = (index: number): string => `${parts[index]!.topicId}:${parts[index]!.asked.partition}`;
+          const answers = withSharedFailures(separate as readonly PartitionResult[], nameOf);
           let end = 0;
           const results = topics.map(({ topicId, partitions }) => ({
             topicId,
@@ -58,6 +65,21 @@ export function shareStateHandler<Q extends Fields, R extends Fields>(kind: Enco
       });
     },
   };
+}
+
+/**
+ * Gives all results of a share partition the same error, if one of them has any. A broker of Apache Kafka puts several
+ * writes to a partition into one request, and takes the first result for all of them.
+ */
+function withSharedFailures(
+  results: readonly PartitionResult[],
+  nameOf: (index: number) => string,
+): readonly PartitionResult[] {
+  const failures = new Map<string, PartitionResult>();
+  for (const [index, result] of results.entries()) {
+    if (result.errorCode !== ErrorCode.NONE) failures.set(nameOf(index), result);
+  }
+  return failures.size === 0 ? results : results.map((result, index) => failures.get(nameOf(index)) ?? result);
 }
 
 /** Apache Kafka answers such a request without any result. */

@@ -14,7 +14,7 @@ export const initializeShareGroupStateRequest = message('InitializeShareGroupSta
         partition: int32(),
         stateEpoch: int32(),
         /** -1 if the partition's leader should choose it by the reset policy of the group. */
-        startOffset: int64(),
+        startOffset: int64({ clamped: true }),
       }),
     }),
   },

@@ -21,14 +21,14 @@ export const shareSnapshotValue = message('ShareSnapshotValue', {
     snapshotEpoch: int32(),
     stateEpoch: int32(),
     leaderEpoch: int32(),
-    startOffset: int64(),
+    startOffset: int64({ clamped: true }),
     deliveryCompleteCount: int32({ default: -1, tag: 0 }),
     createTimestamp: int64(),
     writeTimestamp: int64(),
     /** Ranges of offsets whose records are in the same state. */
     stateBatches: array({
-      firstOffset: int64(),
-      lastOffset: int64(),
+      firstOffset: int64({ clamped: true }),
+      lastOffset: int64({ clamped: true }),
       /** Delivery state of the records: 0 available, 2 acknowledged, 4 archived. */
       deliveryState: int8(),
       deliveryCount: int16(),

@@ -20,11 +20,11 @@ export const shareUpdateValue = message('ShareUpdateValue', {
     snapshotEpoch: int32(),
     leaderEpoch: int32(),
     /** -1 if unchanged. */
-    startOffset: int64(),
+    startOffset: int64({ clamped: true }),
     deliveryCompleteCount: int32({ default: -1, tag: 0 }),
     stateBatches: array({
-      firstOffset: int64(),
-      lastOffset: int64(),
+      firstOffset: int64({ clamped: true }),
+      lastOffset: int64({ clamped: true }),
       deliveryState: int8(),
       deliveryCount: int16(),
     }),
