@@ -3,7 +3,7 @@ import type { SharePartition } from '../../protocol/share_partition.ts';
 import { errorAfterOtherWrites } from '../client_errors.ts';
 import type { CoordinatorContext } from '../coordinator_kind.ts';
 import type { CoordinatorState } from '../coordinator_state.ts';
-import type { MemoryBudget } from '../memory_budget.ts';
+import { MemoryAccount, type MemoryBudget } from '../memory_budget.ts';
 import { LogUpkeep } from './log_upkeep.ts';
 import type { ShareHost } from './share_host.ts';
 import { shareFormat, snapshotBytesBound, type ShareRecord } from './share_records.ts';
@@ -36,8 +36,14 @@ export class ShareCoordinator implements CoordinatorState<ShareRecord> {
   readonly #budget: MemoryBudget;
   readonly #store: ShareStore;
   readonly #upkeep: LogUpkeep;
+  /** Each change holds a copy of its state until the log has its outcome. This counts the copies of the whole shard. */
+  readonly #copies: MemoryBudget;
+  readonly #ownCopies: MemoryAccount;
+  #ownCopyBytes = 0;
 
-  constructor(context: CoordinatorContext<ShareRecord>, host: ShareHost, budget: MemoryBudget) {
+  constructor(context: CoordinatorContext<ShareRecord>, host: ShareHost, budget: MemoryBudget, copies: MemoryBudget) {
+    this.#copies = copies;
+    this.#ownCopies = new MemoryAccount(copies);
     this.#context = context;
     this.#host = host;
     this.#budget = budget;
@@ -87,6 +93,7 @@ export class ShareCoordinator implements CoordinatorState<ShareRecord> {
     const refusal =
       refusalOf(change, old) ?? this.#checkPartition(key) ?? this.#checkSize(key, 2 * change.stateBatches.length);
     if (refusal !== null) return this.#finish(refusal, done);
+    if (this.#hasTooManyCopies()) return done(BUSY);
     // A later write can have overtaken this one. The count belongs to the start offset.
     const { startOffset, deliveryCompleteCount } =
       change.startOffset >= 0 && change.startOffset < old.startOffset ? old : change;
@@ -98,10 +105,13 @@ export class ShareCoordinator implements CoordinatorState<ShareRecord> {
     const excess = memoryOf(next) > memoryOf(old) ? this.#checkGrowth(next) : null;
     if (excess !== null) return done(excess);
     const { clock, config } = this.#host;
-    const isDue = old.updates >= config.updatesPerSnapshot;
+    // A state can be too large for a snapshot if `max.message.bytes` was lowered. Updates still fit then.
+    const isDue = old.updates >= config.updatesPerSnapshot && this.#checkSize(key, next.stateBatches.length) === null;
     const wallMs = clock.wallMs();
     const record = isDue ? snapshotOf({ ...next, createTimestamp: wallMs }, wallMs) : { key, update };
-    this.#finish({ ...SUCCESS, state: next }, done, record);
+    const copyBytes = memoryOf(next);
+    this.#countCopy(copyBytes);
+    this.#finish({ ...SUCCESS, state: next }, done, record, () => this.#countCopy(-copyBytes));
   }
 
   summarize(key: SharePartition, done: Done): void {
@@ -115,10 +125,22 @@ export class ShareCoordinator implements CoordinatorState<ShareRecord> {
   }
 
   /** Writes the record, if any, and then answers. A refusal waits for the records in flight too, because it may rely on them. */
-  #finish(outcome: Outcome, done: Done, record?: ShareRecord): void {
-    this.#context.records.write(record === undefined ? [] : [record], (errorCode) =>
-      done(errorCode === ErrorCode.NONE ? outcome : { errorCode: errorAfterOtherWrites(errorCode) }),
+  #finish(outcome: Outcome, done: Done, record?: ShareRecord, ended?: () => void): void {
+    this.#context.records.write(
+      record === undefined ? [] : [record],
+      (errorCode) => done(errorCode === ErrorCode.NONE ? outcome : { errorCode: errorAfterOtherWrites(errorCode) }),
+      ended,
     );
+  }
+
+  #hasTooManyCopies(): boolean {
+    const { bytesMax } = this.#host.config;
+    return this.#copies.usedBytes > bytesMax && this.#ownCopyBytes > bytesMax * OWN_COPIES_SHARE;
+  }
+
+  #countCopy(bytes: number): void {
+    this.#ownCopyBytes += bytes;
+    this.#ownCopies.add(bytes);
   }
 
   #checkPartition({ topicId, partition }: SharePartition): Outcome | null {
@@ -168,6 +190,7 @@ export class ShareCoordinator implements CoordinatorState<ShareRecord> {
   unload(): void {
     this.#upkeep.close();
     this.#store.close();
+    this.#ownCopies.close();
   }
 }
 
@@ -191,10 +214,16 @@ function invalid(errorMessage: string): Outcome {
 
 const SUCCESS: Outcome = { errorCode: ErrorCode.NONE };
 const FENCED_STATE: Outcome = { errorCode: ErrorCode.FENCED_STATE_EPOCH };
+const BUSY: Outcome = {
+  errorCode: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+  errorMessage: 'Too many changes wait for the log. Try again.',
+};
 const NEGATIVE_PARTITION = invalid('The partition is negative.');
 const UNINITIALIZED = invalid('The share partition has no state. Its group has yet to create it, or has deleted it.');
 /** Known share partitions may grow beyond `millrace.shares.bytes.max` by a quarter, so that new ones do not stop them. */
 const GROWTH_SHARE = 5 / 4;
+/** Copies may take this part of the limit even if others have used it up. One stuck partition must not stop the rest. */
+const OWN_COPIES_SHARE = 1 / 64;
 const TOO_MANY_BATCHES =
   'a share group cannot store its progress because the state of a partition would not fit into one record: raise max.message.bytes of __share_group_state';
 const BUDGET_USED =

@@ -10,6 +10,7 @@ import type { ShareRecord } from './share_records.ts';
 export function shareKind(host: ShareHost): CoordinatorKind<ShareRecord, ShareCoordinator> {
   const { bytesMax, writeTimeoutMs } = host.config;
   const budget = new MemoryBudget();
+  const copies = new MemoryBudget();
   return {
     words: {
       topic: SHARE_STATE_TOPIC,
@@ -21,7 +22,7 @@ export function shareKind(host: ShareHost): CoordinatorKind<ShareRecord, ShareCo
     },
     commitTimeoutMs: writeTimeoutMs,
     backlogBytesMax: bytesMax * BACKLOG_SHARE,
-    create: (context) => new ShareCoordinator(context, host, budget),
+    create: (context) => new ShareCoordinator(context, host, budget, copies),
     apis: shareApis,
     executors: () => [],
     *survey(_states, { totals }) {

@@ -17,7 +17,26 @@ export interface StateBatch {
  * @param added in any order
  */
 export function combine(known: readonly StateBatch[], added: readonly StateBatch[], startOffset: number): StateBatch[] {
-  return overlay(known, ordered(added), startOffset);
+  const kept = known.slice(firstIndex(known, ({ lastOffset }) => lastOffset >= startOffset));
+  if (kept.length > 0 && kept[0]!.firstOffset < startOffset) kept[0] = { ...kept[0]!, firstOffset: startOffset };
+  const changes = ordered(added);
+  if (changes.length === 0) return kept;
+  // Only the batches that the changes touch are merged. To merge 50,000 anew for each record would block the shard.
+  const from = firstIndex(kept, ({ lastOffset }) => lastOffset >= changes[0]!.firstOffset - 1);
+  const beyond = firstIndex(kept, ({ firstOffset }) => firstOffset - 1 > changes.at(-1)!.lastOffset);
+  const to = Math.max(from, beyond);
+  return kept.slice(0, from).concat(overlay(kept.slice(from, to), changes, startOffset), kept.slice(to));
+}
+
+/** Returns the index of the first batch that passes the test, or the length. All later batches must pass it too. */
+function firstIndex(batches: readonly StateBatch[], passes: (batch: StateBatch) => boolean): number {
+  let [low, high] = [0, batches.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (passes(batches[middle]!)) high = middle;
+    else low = middle + 1;
+  }
+  return low;
 }
 
 function ordered(batches: readonly StateBatch[]): readonly StateBatch[] {

@@ -127,3 +127,29 @@ test('a state grows only as far as its snapshot fits into a batch', () => {
   match([...machine.stalls.values()].join(), /raise max\.message\.bytes of __share_group_state/);
   deepEqual([count, machine.read().stateBatches?.length], [39, 39]);
 });
+
+test('the copies of a state that wait for the log are limited, also after their requests have timed out', () => {
+  const machine = initialized({ bytesMax: 1 << 20 });
+  machine.write({ stateBatches: Array.from({ length: 4000 }, (_, at) => batch(2 * at, 2 * at)) });
+  const fourReads = (): string[] => Array.from({ length: 4 }, () => machine.read()).map(({ error }) => error);
+  const expected = ['waits', 'waits', 'waits', 'COORDINATOR_LOAD_IN_PROGRESS'];
+  machine.holdsAppends = true;
+  deepEqual(fourReads(), expected);
+  machine.pass(machine.config.writeTimeoutMs);
+  equal(machine.write().error, 'COORDINATOR_LOAD_IN_PROGRESS');
+  machine.refuse();
+  deepEqual(fourReads(), expected);
+  machine.failOver();
+  deepEqual(fourReads(), expected);
+  machine.holdsAppends = false;
+  machine.pass(0);
+  equal(machine.write().error, 'NONE');
+});
+
+test('a state that no longer fits into a batch is still served, with a warning', () => {
+  const machine = initialized({ updatesPerSnapshot: 0 });
+  machine.write({ stateBatches: Array.from({ length: 100 }, (_, at) => batch(2 * at, 2 * at)) });
+  machine.log.batchBytesMax = 1000;
+  deepEqual([machine.read().error, machine.write({ startOffset: 1 }).error], ['NONE', 'NONE']);
+  match([...machine.stalls.values()].join(), /raise max\.message\.bytes of __share_group_state/);
+});

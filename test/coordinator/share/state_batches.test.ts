@@ -44,3 +44,13 @@ test('a batch can span all offsets, and one that ends before it begins counts fo
   deepEqual(combine([], [backwards, all], 2), [{ ...all, firstOffset: 2 }]);
   deepEqual(combine([], [backwards], 0), []);
 });
+
+test('a change shares the batches that it does not touch with the former state', () => {
+  const single = (offset: number) => ({ firstOffset: offset, lastOffset: offset, deliveryState: 2, deliveryCount: 1 });
+  const known = Array.from({ length: 100 }, (_, at) => single(2 * at));
+  const combined = combine(known, [single(101)], 10);
+  deepEqual(
+    combined.filter((batch) => !known.includes(batch)),
+    [{ ...single(100), lastOffset: 102 }],
+  );
+});
