@@ -31,7 +31,10 @@ export function shareStateHandler<Q extends Fields, R extends Fields>(kind: Enco
       const denied = clusterDenial(request, host, Operation.ClusterAction);
       const topics = denied === ErrorCode.NONE && isIgnored(body) ? [] : body.topics;
       const parts = topics.flatMap(({ topicId, partitions }) => partitions.map((asked) => ({ topicId, asked })));
-      if (parts.length * (PART_BYTES + groupId.length) > PARTS_BYTES_MAX || !host.holdDecoded(request)) {
+      const isTooLong = parts.length * (PART_BYTES + groupId.length) > PARTS_BYTES_MAX;
+      // Once it is hashed, each key has its own copy of the group's id, with up to two bytes for a character.
+      const keyBytes = denied === ErrorCode.NONE ? 2 * parts.length * groupId.length : 0;
+      if (isTooLong || !host.holdDecoded(request) || !host.holdResponse(request, keyBytes, true)) {
         return host.closeConnection(request, `a ${kind.name} request with more partitions than fit into the memory`);
       }
       const failed = (index: number, errorCode: ErrorCode, errorMessage?: string): object =>
