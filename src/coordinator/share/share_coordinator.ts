@@ -199,7 +199,8 @@ function refusalOf(
   state: ShareState,
 ): Outcome | null {
   if (isFenced(leaderEpoch, state.leaderEpoch)) return { errorCode: ErrorCode.FENCED_LEADER_EPOCH };
-  if (isFenced(stateEpoch, state.stateEpoch)) return FENCED_STATE;
+  // A leader has its state epoch from a read. So a higher one belongs to a deleted group with the same id.
+  if (stateEpoch !== -1 && stateEpoch !== state.stateEpoch) return FENCED_STATE;
   const isSound = stateBatches.every(({ firstOffset, lastOffset }) => firstOffset >= 0 && firstOffset <= lastOffset);
   return isSound && startOffset >= -1 ? null : invalid('An offset is negative, or a batch ends before it begins.');
 }

@@ -47,7 +47,16 @@ test('a reset drops the batches, and fences what builds on the former state', ()
   deepEqual([startOffset, stateBatches], [10, []]);
 });
 
-test('requests that come late undo no progress', () => {
+test('a late write of a deleted group does not move the start offset of its namesake', () => {
+  const machine = new ShareMachine();
+  machine.initialize({ stateEpoch: 2 });
+  machine.delete();
+  machine.initialize({ stateEpoch: 1, startOffset: 3 });
+  equal(machine.write({ stateEpoch: 2, startOffset: 15 }).error, 'FENCED_STATE_EPOCH');
+  equal(machine.summary().startOffset, 3);
+});
+
+test('a late write or first initialization undoes no progress', () => {
   const machine = new ShareMachine();
   machine.initialize();
   machine.write({ startOffset: 50, deliveryCompleteCount: 3 });
