@@ -1,6 +1,6 @@
 /** Advice for a listener that `listener.security.protocol.map` lacks. People paste it, so it must not open a secured node. */
 import { SECURITY_PROTOCOLS, type SecurityProtocol } from './node_config.ts';
-import type { NodeSasl } from './node_sasl.ts';
+import { prefixOf, type NodeSasl } from './node_sasl.ts';
 import { DEFAULT_ORIGIN } from './origin.ts';
 import { MECHANISM_CLASSES } from './sasl_classes.ts';
 import type { ConfigValues } from './values.ts';
@@ -78,7 +78,3 @@ const KEYS_OF_SASL = [
   'sasl.mechanism.controller.protocol',
   ...MECHANISM_CLASSES.keys().map((mechanism) => `${mechanism.toLowerCase()}.sasl.jaas.config`),
 ];
-
-function prefixOf(listener: string): string {
-  return `listener.name.${listener.toLowerCase()}.`;
-}

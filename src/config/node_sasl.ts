@@ -217,7 +217,8 @@ function usesSasl(protocol: SecurityProtocol | undefined): boolean {
   return protocol === 'SASL_PLAINTEXT' || protocol === 'SASL_SSL';
 }
 
-function prefixOf(listener: string, mechanism?: string): string {
+/** Returns the prefix of the configs that apply only to this listener, or to one of its mechanisms. */
+export function prefixOf(listener: string, mechanism?: string): string {
   return `listener.name.${listener}.${mechanism === undefined ? '' : `${mechanism}.`}`.toLowerCase();
 }
 

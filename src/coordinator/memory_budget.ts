@@ -16,6 +16,10 @@ export class MemoryAccount {
     this.#budget = budget;
   }
 
+  get usedBytes(): number {
+    return this.#bytes;
+  }
+
   /** @param bytes negative if memory was freed */
   add(bytes: number): void {
     if (this.#isClosed) return;

@@ -39,7 +39,6 @@ export class ShareCoordinator implements CoordinatorState<ShareRecord> {
   /** Each change holds a copy of its state until the log has its outcome. This counts the copies of the whole shard. */
   readonly #copies: MemoryBudget;
   readonly #ownCopies: MemoryAccount;
-  #ownCopyBytes = 0;
 
   constructor(context: CoordinatorContext<ShareRecord>, host: ShareHost, budget: MemoryBudget, copies: MemoryBudget) {
     this.#copies = copies;
@@ -60,7 +59,7 @@ export class ShareCoordinator implements CoordinatorState<ShareRecord> {
     const old = this.#store.latest(key);
     const refusal = isFenced(stateEpoch, old?.stateEpoch) ? FENCED_STATE : this.#checkPartition(key);
     if (refusal !== null) return this.#finish(refusal, done);
-    // This request was repeated. If it came late, a reset would make the leader choose again, and skip records.
+    // A repeated request must not reset the state. The leader would choose a new start offset, and could skip records.
     if (startOffset === -1 && stateEpoch === old?.stateEpoch) return this.#finish(SUCCESS, done);
     if (old === undefined && this.#budget.usedBytes >= this.#host.config.bytesMax) return done(this.#lackMemory(key));
     const wallMs = this.#host.clock.wallMs();
@@ -94,7 +93,7 @@ export class ShareCoordinator implements CoordinatorState<ShareRecord> {
       refusalOf(change, old) ?? this.#checkPartition(key) ?? this.#checkSize(key, 2 * change.stateBatches.length);
     if (refusal !== null) return this.#finish(refusal, done);
     if (this.#hasTooManyCopies()) return done(BUSY);
-    // A later write can have overtaken this one. The count belongs to the start offset.
+    // If a later write has overtaken this one, keep its start offset and its count of completed records.
     const { startOffset, deliveryCompleteCount } =
       change.startOffset >= 0 && change.startOffset < old.startOffset ? old : change;
     const { snapshotEpoch } = old;
@@ -110,8 +109,8 @@ export class ShareCoordinator implements CoordinatorState<ShareRecord> {
     const wallMs = clock.wallMs();
     const record = isDue ? snapshotOf({ ...next, createTimestamp: wallMs }, wallMs) : { key, update };
     const copyBytes = memoryOf(next);
-    this.#countCopy(copyBytes);
-    this.#finish({ ...SUCCESS, state: next }, done, record, () => this.#countCopy(-copyBytes));
+    this.#ownCopies.add(copyBytes);
+    this.#finish({ ...SUCCESS, state: next }, done, record, () => this.#ownCopies.add(-copyBytes));
   }
 
   summarize(key: SharePartition, done: Done): void {
@@ -135,12 +134,7 @@ export class ShareCoordinator implements CoordinatorState<ShareRecord> {
 
   #hasTooManyCopies(): boolean {
     const { bytesMax } = this.#host.config;
-    return this.#copies.usedBytes > bytesMax && this.#ownCopyBytes > bytesMax * OWN_COPIES_SHARE;
-  }
-
-  #countCopy(bytes: number): void {
-    this.#ownCopyBytes += bytes;
-    this.#ownCopies.add(bytes);
+    return this.#copies.usedBytes > bytesMax && this.#ownCopies.usedBytes > bytesMax * OWN_COPIES_SHARE;
   }
 
   #checkPartition({ topicId, partition }: SharePartition): Outcome | null {
