@@ -10,7 +10,7 @@ export type Route =
   | 'group coordinator'
   /** Likewise for the transactional id's partition of `__transaction_state`. */
   | 'transaction coordinator'
-  /** Likewise for the share partition's partition of `__share_group_state`. */
+  /** Likewise for the partition of `__share_group_state` that stores a share partition. */
   | 'share coordinator'
   /** Control of this node, whichever node is the active controller. */
   | 'control'

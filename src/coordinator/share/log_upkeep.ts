@@ -19,7 +19,7 @@ export class LogUpkeep {
   readonly #nextRound: Deadline;
   /** A load needs no record in front of this offset. */
   #neededFrom = 0;
-  /** About how many of the store's replayed records lie there. */
+  /** The store's count of replayed records when `#neededFrom` was noted. */
   #superseded = 0;
   #isClosed = false;
 

@@ -80,7 +80,7 @@ export async function spansOf(
   return { spans, postponed, partitionCount: partitions.length, holds };
 }
 
-/** Returns an offset for each partition. Leaves out those in `unavailable`, and adds those to it that cannot be read now. */
+/** Returns an offset for each partition. Partitions that cannot be read get null, and are added to `unavailable`. */
 async function availableOffsets(
   { cluster, signal, tally }: Sieve,
   partitions: readonly TopicPartition[],
