@@ -135,7 +135,7 @@ function buildMetadata(
     directories,
     localReplicas.withoutLog,
     topicConfigs,
-    () => metadata.image.cluster.controllers.get(metadata.leadership.leaderId),
+    () => metadata.leadership.leaderId,
   );
   const replacedLogs = new ReplacedLogs({
     ports,

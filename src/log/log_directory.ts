@@ -6,6 +6,7 @@ import type { OffsetCheckpointName, PartitionOffsets } from './checkpoint_file.t
 import { parseDirectoryName } from './directory_name.ts';
 import type { DirectoryState } from './directory_name.ts';
 import { LogFailure } from './log_failure.ts';
+import { baseOffsetOf, swapSuffix } from './segment_names.ts';
 
 /**
  * Returns the names of the partition directories in a log directory that have this state, sorted. A symbolic link whose
@@ -47,6 +48,25 @@ export function fileNames(disk: Disk, directory: string): string[] | DiskError {
   const entries = disk.list(directory);
   if (entries instanceof DiskError) return entries;
   return entries.filter(({ isDirectory }) => !isDirectory).map(({ name }) => name);
+}
+
+/** Returns where a log ends if none of its segments has a byte. Null if one has, or cannot be read. Blocks. */
+export function endOfEmptyLog(disk: Disk, directory: string): number | null {
+  const names = fileNames(disk, directory);
+  if (names instanceof DiskError) return null;
+  let end = 0;
+  for (const name of names) {
+    // After a crash, a compacted segment can still have the name that it had during the swap.
+    const baseOffset = Math.max(baseOffsetOf(name, '.log'), baseOffsetOf(name, `.log${swapSuffix}`));
+    if (baseOffset < 0) continue;
+    const file = disk.open(`${directory}/${name}`, 'read');
+    if (file instanceof DiskError) return null;
+    const size = file.size();
+    file.close();
+    if (size !== 0) return null;
+    end = Math.max(end, baseOffset);
+  }
+  return end;
 }
 
 /** Contents of a log directory's checkpoints. */

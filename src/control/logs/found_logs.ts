@@ -1,6 +1,6 @@
 import type { Uuid } from '../../base/uuid.ts';
 import { writeOffsetCheckpoint } from '../../log/checkpoint_file.ts';
-import { readPartitionCheckpoints, type PartitionCheckpoints } from '../../log/log_directory.ts';
+import { endOfEmptyLog, readPartitionCheckpoints, type PartitionCheckpoints } from '../../log/log_directory.ts';
 import type { LogFailure } from '../../log/log_failure.ts';
 import { readPartitionMetadata } from '../../log/partition_metadata.ts';
 import type { LogDirs, PlacedLog } from '../../log-dirs/log_dirs.ts';
@@ -29,6 +29,8 @@ export class FoundLogs {
   readonly #logs = new Map<string, FoundLog[]>();
   /** Directory names of logs that had records when the last checkpoints were written, and do not exist any more. */
   readonly #vanished = new Set<string>();
+  /** The logs that `take` has handed out, and that the start checks because the node has crashed. */
+  readonly #crashed = new Map<string, FoundLog>();
   /**
    * The checkpoints of each log directory, with the names of the logs that were taken from it. Null if it has failed.
    */
@@ -89,6 +91,17 @@ export class FoundLogs {
   }
 
   /**
+   * Whether a taken log had committed records, and has no byte left after a crash. Its recovery would not notice that
+   * unless they were known to be on stable storage. Blocks.
+   */
+  isEmptied(name: string): boolean {
+    const log = this.#crashed.get(name);
+    if (log === undefined || log.highWatermark <= log.logStartOffset) return false;
+    const end = endOfEmptyLog(this.#ports.disk, `${this.#paths[log.directory]!}/${name}`);
+    return end !== null && end < log.highWatermark;
+  }
+
+  /**
    * Returns the log of this topic with this name and removes it from the list, so that a partition that is created later
    * under the same name starts empty. A log without a topic id counts as that of any topic. Blocks.
    */
@@ -99,6 +112,7 @@ export class FoundLogs {
       logs.find((log) => log.topicId === null && !this.#isOfOtherTopic(log, name, topicId));
     if (found === undefined) return null;
     this.#checkpoints[found.directory]?.taken.add(name);
+    if (found.needsRecovery) this.#crashed.set(name, found);
     this.#keep(
       name,
       logs.filter((log) => log !== found),
@@ -158,6 +172,7 @@ export class FoundLogs {
   takeUnknown(): [string, FoundLog][] {
     const unknown = [...this.#logs].flatMap(([name, logs]) => logs.map((log): [string, FoundLog] => [name, log]));
     this.#logs.clear();
+    this.#crashed.clear();
     return unknown;
   }
 

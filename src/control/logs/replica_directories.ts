@@ -23,7 +23,7 @@ import { refusalOfEmptyLeader, type LostLog } from './empty_leader.ts';
 import type { FoundLogs } from './found_logs.ts';
 import type { TopicConfigs } from './topic_configs.ts';
 
-type ActiveController = () => Pick<BrokerImage, 'incarnationId' | 'features'> | undefined;
+type LostLogSigns = Pick<FoundLogs, 'hasVanished' | 'isEmptied'>;
 
 /** States of rows that have no log directory. */
 const WITHOUT_LOG: ReadonlySet<number> = new Set([replicaState.absent, replicaState.returned, replicaState.closing]);
@@ -41,7 +41,7 @@ export class ReplicaDirectories {
   readonly #memory: ThreadMemory;
   readonly #directories: LogDirs;
   readonly #topicConfigs: Pick<TopicConfigs, 'of'>;
-  readonly #activeController: ActiveController;
+  readonly #activeControllerId: () => number;
   /** Rows of partitions without a log in any directory that could be read. */
   readonly #withoutLog: ReadonlySet<number>;
   /** Directories that were online when the node registered the last time, and are not now. */
@@ -59,7 +59,7 @@ export class ReplicaDirectories {
     directories: LogDirs,
     withoutLog: ReadonlySet<number>,
     topicConfigs: Pick<TopicConfigs, 'of'>,
-    activeController: ActiveController,
+    activeControllerId: () => number,
   ) {
     this.#config = config;
     this.#image = image;
@@ -67,7 +67,7 @@ export class ReplicaDirectories {
     this.#directories = directories;
     this.#withoutLog = withoutLog;
     this.#topicConfigs = topicConfigs;
-    this.#activeController = activeController;
+    this.#activeControllerId = activeControllerId;
   }
 
   /**
@@ -75,30 +75,32 @@ export class ReplicaDirectories {
    * replacement would overwrite the other replicas. Call this when the metadata is known and before this start registers
    * the node.
    */
-  findRefusal(foundLogs: Pick<FoundLogs, 'hasVanished'>): string | null {
+  findRefusal(foundLogs: LostLogSigns): string | null {
     const online = new Set(this.#directories.all.filter(({ failure }) => failure === null).map(({ id }) => id));
     const registered = this.#image.cluster.brokers.get(this.#config.nodeId)?.logDirectories ?? [];
     this.#gone = registered.filter((id) => !online.has(id));
-    if (this.#withoutLog.size === 0) return null;
     const missing = new Set<Uuid>();
     const partitions: string[] = [];
-    for (const [name, state] of this.#partitionsWithoutLog()) {
+    for (const [name, state] of this.#partitions((slot) => this.#withoutLog.has(slot))) {
       const candidates = this.#missingFor(state);
       for (const id of candidates) missing.add(id);
       if (candidates.length > 0) partitions.push(name);
     }
     // If a directory has failed, partitions without a log are offline, because it may contain them.
     if (missing.size > 0 && !this.#hasFailed) return this.#messageOf([...missing], partitions);
-    if (!mayDestroyRecords(this.#activeController()) || this.#isActiveController) return null;
-    const lost = this.#lostLogs(foundLogs, online);
-    return refusalOfEmptyLeader(this.#config.nodeId, lost, this.#image.cluster.brokers, this.#hasFailed);
+    const { brokers, controllers } = this.#image.cluster;
+    // Below metadata.version 3.7-IV0 only brokers register, so a node that is only a controller is unknown.
+    const controller = controllers.get(this.#activeControllerId()) ?? brokers.get(this.#activeControllerId());
+    if (this.#isActiveController || (controller !== undefined && !mayDestroyRecords(controller))) return null;
+    const doubts = { hasFailedDirectory: this.#hasFailed, isControllerUnknown: controller === undefined };
+    return refusalOfEmptyLeader(this.#config.nodeId, this.#lostLogs(foundLogs, online), brokers, doubts);
   }
 
-  /** Yields their names and states. The state object is reused. */
-  *#partitionsWithoutLog(): Iterable<[string, PartitionValues]> {
+  /** Yields the names and states of the partitions in the chosen rows. The state object is reused. */
+  *#partitions(isChosen: (slot: number) => boolean): Iterable<[string, PartitionValues]> {
     for (const topic of this.#image.topics()) {
       for (const [partition, slot] of topic.slots.entries()) {
-        if (!this.#withoutLog.has(slot) || !this.#memory.columns.read(slot, this.#state)) continue;
+        if (!isChosen(slot) || !this.#memory.columns.read(slot, this.#state)) continue;
         yield [formatDirectoryName(topic.name, partition), this.#state];
       }
     }
@@ -108,14 +110,18 @@ export class ReplicaDirectories {
    * Leaves out the logs that the broker has not yet created, and those that a failed directory may contain. A loss in a
    * working directory counts even beside a failed one, because this start would erase the signs of that loss.
    */
-  #lostLogs(foundLogs: Pick<FoundLogs, 'hasVanished'>, online: ReadonlySet<Uuid>): LostLog[] {
+  #lostLogs(foundLogs: LostLogSigns, online: ReadonlySet<Uuid>): LostLog[] {
     const kept = this.#keptIds();
     const lost: LostLog[] = [];
-    for (const [name, state] of this.#partitionsWithoutLog()) {
-      if (this.#hasFailed && !online.has(this.#recordedFor(state))) continue;
-      if (!foundLogs.hasVanished(name) && this.#isInKeptDirectory(state, kept)) continue;
-      const { replicas, isr, eligibleLeaderReplicas, lastKnownElr } = state;
+    const add = (name: string, { replicas, isr, eligibleLeaderReplicas, lastKnownElr }: PartitionValues): void => {
       lost.push({ name, state: { replicas, isr, eligibleLeaderReplicas, lastKnownElr } });
+    };
+    for (const [name, state] of this.#partitions((slot) => this.#withoutLog.has(slot))) {
+      if (this.#hasFailed && !online.has(this.#recordedFor(state))) continue;
+      if (foundLogs.hasVanished(name) || !this.#isInKeptDirectory(state, kept)) add(name, state);
+    }
+    for (const [name, state] of this.#partitions((slot) => !this.#withoutLog.has(slot))) {
+      if (foundLogs.isEmptied(name)) add(name, state);
     }
     return lost;
   }
@@ -230,14 +236,13 @@ export class ReplicaDirectories {
 
   /** Whether the active controller is one of Apache Kafka. */
   get isUnderKafka(): boolean {
-    const controller = this.#activeController();
+    const controller = this.#image.cluster.controllers.get(this.#activeControllerId());
     return controller !== undefined && isKafka(controller);
   }
 
   /** Whether this process is the active controller. During its start, the registration is still that of the former process. */
   get #isActiveController(): boolean {
-    const controller = this.#activeController();
-    return controller !== undefined && controller === this.#image.cluster.controllers.get(this.#config.nodeId);
+    return this.#activeControllerId() === this.#config.nodeId;
   }
 
   /**

@@ -6,6 +6,7 @@ import { FoundLogs } from '../../../src/control/logs/found_logs.ts';
 import { writeOffsetCheckpoint, type OffsetCheckpointName } from '../../../src/log/checkpoint_file.ts';
 import { readPartitionCheckpoints } from '../../../src/log/log_directory.ts';
 import { writePartitionMetadata } from '../../../src/log/partition_metadata.ts';
+import { segmentFileName } from '../../../src/log/segment_names.ts';
 import type { LogDirs, PlacedLog } from '../../../src/log-dirs/log_dirs.ts';
 import { LogMachine } from '../../log/log_machine.ts';
 import { simKernels } from '../../simulation/ports/sim_kernels.ts';
@@ -210,4 +211,25 @@ test("I12: if the start cannot read the cleaner's checkpoint, it stays and may l
   assert.equal(logs.mayBeListed(0, 't-0'), true);
   assert.match(String(withNewLog.forgetOthers(new Set(['t-0']))), /ENFILE/);
   assert.deepEqual([...readPartitionCheckpoints(one.disk, simKernels, '/data').cleanedOffsets], [['t-0', 60]]);
+});
+
+test('a log counts as emptied if a crash has left no byte of its committed records', () => {
+  const isEmptied = (segments: Record<string, number>, { isClean = false, highWatermark = 100 } = {}): boolean => {
+    const { machine: one, found } = machine();
+    const offsets = new Map([['t-0', highWatermark]]);
+    assert.equal(writeOffsetCheckpoint(one.disk, simKernels, '/data', 'replication-offset-checkpoint', offsets), null);
+    one.disk.makeDirectory('/data/t-0');
+    for (const [name, bytes] of Object.entries(segments)) one.put(`/data/t-0/${name}`, new Uint8Array(bytes));
+    const logs = found(isClean);
+    logs.take('t-0', TOPIC);
+    return logs.isEmptied('t-0');
+  };
+  const [first, last] = [segmentFileName(30, '.log'), segmentFileName(100, '.log')];
+  assert.equal(isEmptied({}), true);
+  assert.equal(isEmptied({ [first]: 0, [segmentFileName(30, '.index')]: 8 }), true);
+  assert.equal(isEmptied({ [first]: 61, [last]: 0 }), false);
+  assert.equal(isEmptied({ [`${first}.swap`]: 61 }), false, 'a compaction was being swapped in');
+  assert.equal(isEmptied({ [last]: 0 }), false, 'retention has deleted all records since the checkpoint');
+  assert.equal(isEmptied({}, { highWatermark: 30 }), false, 'the log had no records');
+  assert.equal(isEmptied({}, { isClean: true }), false, 'its owner finds it below its recovery point');
 });

@@ -177,27 +177,30 @@ function refusalOfEmptyLog(
     hasVanished = false,
     cleanBrokerEpoch = 5,
     hasFailed = false,
+    isEmptied = false,
+    registeredAs = 'controller',
   } = {},
 ): string | null {
   const [lostId, otherId] = [topicId(8), topicId(7)];
   const lastLeader = { leader: -1, isr: [], eligibleLeaderReplicas: [2], lastKnownElr: [2] };
   const state = { replicas: [1, 2], directories: [otherId, lostId], ...lastLeader, ...change };
   const brokers = new Map([
-    [1, { isFenced: false, logDirectories: [otherId] }],
+    [1, { isFenced: false, logDirectories: [otherId], incarnationId: controllerIncarnation }],
     [2, { id: 2, epoch: 5, endpoints: [], isFenced: controllerId !== 2, logDirectories: [lostId] }],
   ]);
   const placed = new Map(hasOtherLogs ? [['other-0', [{ directory: 0 }]]] : []);
   const failed = hasFailed ? [{ id: lostId, failure: 'EIO', cleanBrokerEpoch: -1 }] : [];
   const controllers = new Map([[controllerId, { incarnationId: controllerIncarnation, features: [] }]]);
+  if (registeredAs !== 'controller') controllers.clear();
   return new ReplicaDirectories(
     { nodeId: 2, storage: { lostDirectories: isConfirmed ? [lostId] : [] } } as unknown as NodeConfig,
     { cluster: { brokers, controllers }, topics: () => [{ name: 't', slots: [0] }] } as unknown as MetadataImage,
     { columns: { read: (_slot: number, into: object) => Object.assign(into, state) } } as unknown as ThreadMemory,
     { all: [{ id: topicId(9), failure: null, cleanBrokerEpoch }, ...failed], placed } as unknown as LogDirs,
-    new Set([0]),
+    new Set(isEmptied ? [] : [0]),
     SETTINGS,
-    () => controllers.get(controllerId),
-  ).findRefusal({ hasVanished: () => hasVanished });
+    () => controllerId,
+  ).findRefusal({ hasVanished: () => hasVanished, isEmptied: () => isEmptied });
 }
 
 test('a last leader that has lost its log does not start under a controller that would elect it', () => {
@@ -210,6 +213,21 @@ test('a last leader that has lost its log does not start under a controller that
   assert.equal(refusalOfEmptyLog(older, inPresentDirectory, { hasOtherLogs: true }), null, 'the log never existed');
   const olderCopy = { hasOtherLogs: true, cleanBrokerEpoch: 4 };
   assert.notEqual(refusalOfEmptyLog(older, inPresentDirectory, olderCopy), null, 'a backup predates the log');
+});
+
+test('where controllers do not register, a broker tells what the controller is, and an unknown one counts as Kafka', () => {
+  const [older, current] = ['dAelGtOjRhKLeF5-HhuOTA', 'dAelGtOjhhKLeF5-HhuOTA'];
+  assert.match(refusalOfEmptyLog(older, {}, { registeredAs: 'broker' })!, /controller is Apache Kafka/);
+  assert.equal(refusalOfEmptyLog(current, {}, { registeredAs: 'broker' }), null);
+  assert.match(refusalOfEmptyLog(current, {}, { registeredAs: 'nothing', controllerId: 9 })!, /has not registered/);
+  assert.equal(refusalOfEmptyLog(older, {}, { registeredAs: 'nothing', controllerId: 2 }), null, 'this node');
+});
+
+test('a log that a crash has emptied counts as lost', () => {
+  const [older, current] = ['dAelGtOjRhKLeF5-HhuOTA', 'dAelGtOjhhKLeF5-HhuOTA'];
+  assert.match(refusalOfEmptyLog(older, {}, { isEmptied: true })!, /^This node was the last leader.*t-0$/);
+  assert.equal(refusalOfEmptyLog(older, { isr: [1] }, { isEmptied: true }), null);
+  assert.equal(refusalOfEmptyLog(current, {}, { isEmptied: true }), null);
 });
 
 test('a failed directory does not hide that the last leader has lost a log in another one', () => {
@@ -246,9 +264,9 @@ test('a node that uses the node.id of another one is told so, and not to give up
       { all: [{ id: topicId(9), failure: null, path: '/own' }], placed: new Map() } as unknown as LogDirs,
       new Set([image.topicById(topicId(1))!.slotOf(0)]),
       SETTINGS,
-      () => undefined,
+      () => -1,
     );
-    return directories.findRefusal({ hasVanished: () => false })!;
+    return directories.findRefusal({ hasVanished: () => false, isEmptied: () => false })!;
   };
   assert.match(refusalWhile(false), /^node\.id=2 belongs to the broker at other:9092/);
   assert.match(refusalWhile(false), /mount its disks/);
@@ -273,7 +291,7 @@ test('the controller hears of a log that has failed alone, if others can lead it
     { all: [{ id: topicId(8), failure: null }] } as unknown as LogDirs,
     new Set(),
     SETTINGS,
-    () => undefined,
+    () => -1,
   );
   const assigned = (isr: number[], directory = topicId(8), eligibleLeaderReplicas: number[] = []) =>
     directories.assignmentOf(0, {
@@ -306,7 +324,7 @@ test('the node remembers that a partition was removed, because it must not lead 
     { all: [{ id: topicId(8), failure: null, path: '/own' }], placed: new Map() } as unknown as LogDirs,
     new Set([image.topicById(topicId(1))!.slotOf(0)]),
     SETTINGS,
-    () => undefined,
+    () => -1,
   );
   const foundLogs = (removed: string): FoundLogs => ({ hasVanished: (name: string) => name === removed }) as FoundLogs;
   assert.equal(directories.findVanished(foundLogs('other-0')), null);
@@ -331,7 +349,7 @@ test('a replica in an unfit directory leaves while two others are in sync, or on
     { all: [{ id: topicId(8), failure: null }] } as unknown as LogDirs,
     new Set(),
     { of: () => topicConfig },
-    () => controller,
+    () => 1,
   );
   let isReview = false;
   const assigned = (isr: number[], leader = 2, directory = topicId(8), other = topicId(7)) =>
@@ -401,7 +419,7 @@ function reportToKafka(state: number, leader: number, isActive = true, eligible 
     { all: [{ id: topicId(8), failure: null }] } as unknown as LogDirs,
     new Set(),
     SETTINGS,
-    () => (isActive ? kafka : { incarnationId: topicId(1), features: [] }),
+    () => (isActive ? 3 : 4),
   );
   return directories.assignmentOf(0, {
     replicas: [1, 2],
