@@ -1,4 +1,4 @@
-import { protectiveConfigs } from '../config/protective_configs.ts';
+import { protectiveConfigs } from '../config/coordinator_topics.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import { createTopicsRequest, createTopicsResponse } from '../protocol/schema/19_create_topics.ts';
 import { deleteTopicsRequest, deleteTopicsResponse } from '../protocol/schema/20_delete_topics.ts';

@@ -1,6 +1,6 @@
 import { ZERO_UUID } from '../base/uuid.ts';
 import { topicNameProblem } from '../metadata/topic_names.ts';
-import { INTERNAL_TOPICS, isCoordinatorTopic, type TopicImage } from '../metadata/topic_image.ts';
+import { isCoordinatorTopic, type TopicImage } from '../metadata/topic_image.ts';
 import { OWN_SOFTWARE } from '../protocol/api_keys.ts';
 import { codecOf } from '../protocol/codec.ts';
 import { ErrorCode } from '../protocol/errors.ts';
@@ -237,7 +237,7 @@ function missing(name: string, errorCode: ErrorCode, view: View): TopicResponse 
 type AskedTopic = NonNullable<MetadataRequest['topics']>[number];
 
 function unknown(name: string | null, topicId: string, errorCode: ErrorCode): TopicResponse {
-  return { errorCode, name, topicId, isInternal: name !== null && INTERNAL_TOPICS.has(name), partitions: [] };
+  return { errorCode, name, topicId, isInternal: isCoordinatorTopic(name), partitions: [] };
 }
 
 function brokerWaitMs({ origin }: Request): number {

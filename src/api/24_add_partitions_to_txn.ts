@@ -1,5 +1,5 @@
 import { Call } from '../calls/table.ts';
-import { INTERNAL_TOPICS } from '../metadata/topic_image.ts';
+import { isCoordinatorTopic } from '../metadata/topic_image.ts';
 import { ADD_OF_BROKERS_FROM, type ErrorOf, topicResultsOf } from '../partition/transaction_verifier.ts';
 import { codecOf } from '../protocol/codec.ts';
 import { ErrorCode } from '../protocol/errors.ts';
@@ -75,7 +75,7 @@ const ofProducer = coordinatorHandler(Call.AddPartitionsToTxn, (body, request, h
   const errorCode = denial(request, host, Operation.Write, Resource.TransactionalId, transactionalId);
   if (errorCode !== ErrorCode.NONE) return reject(() => errorCode);
   const isDenied = (name: string): boolean =>
-    INTERNAL_TOPICS.has(name) || denial(request, host, Operation.Write, Resource.Topic, name) !== ErrorCode.NONE;
+    isCoordinatorTopic(name) || denial(request, host, Operation.Write, Resource.Topic, name) !== ErrorCode.NONE;
   const denied = new Set(
     topics.flatMap(({ name, partitions }) => (partitions.length > 0 && isDenied(name) ? [name] : [])),
   );

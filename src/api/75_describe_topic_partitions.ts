@@ -1,6 +1,6 @@
 import { ZERO_UUID } from '../base/uuid.ts';
 import { topicNameProblem } from '../metadata/topic_names.ts';
-import { INTERNAL_TOPICS, type TopicImage } from '../metadata/topic_image.ts';
+import { isCoordinatorTopic, type TopicImage } from '../metadata/topic_image.ts';
 import { codecOf } from '../protocol/codec.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import {
@@ -119,7 +119,7 @@ function unknown(name: string): TopicResponse {
     errorCode: isValid ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.INVALID_TOPIC_EXCEPTION,
     name,
     topicId: ZERO_UUID,
-    isInternal: INTERNAL_TOPICS.has(name),
+    isInternal: isCoordinatorTopic(name),
     partitions: [],
   };
 }

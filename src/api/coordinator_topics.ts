@@ -1,22 +1,16 @@
-import { protectiveConfigs } from '../config/protective_configs.ts';
+import { protectiveConfigs } from '../config/coordinator_topics.ts';
 import { MIN_INSYNC_KEY, STORED_REPLICAS_KEY } from '../config/replica_defaults.ts';
 import { INTERNAL_REPLICAS, TRANSACTIONS_MIN_INSYNC } from '../controller/internal_replicas.ts';
 import { mayReturn } from '../controller/replica_placer.ts';
 import { isActive } from '../metadata/cluster_image.ts';
-import {
-  isCoordinatorTopic,
-  OFFSETS_TOPIC,
-  TRANSACTIONS_TOPIC,
-  type CoordinatorTopic,
-} from '../metadata/topic_image.ts';
+import { isCoordinatorTopic, TRANSACTIONS_TOPIC, type CoordinatorTopic } from '../metadata/topic_image.ts';
 import type { NewTopic } from './automatic_topics.ts';
 import type { ApiHost } from './host.ts';
 
 /** Returns how the topic that stores a coordinator's state is created. Its configs are those of Apache Kafka. */
 export function coordinatorTopic(name: CoordinatorTopic, host: ApiHost): NewTopic {
   const isOfTransactions = name === TRANSACTIONS_TOPIC;
-  const { offsetsTopic, transactionsTopic, shareStateTopic } = host.node;
-  const size = name === OFFSETS_TOPIC ? offsetsTopic : isOfTransactions ? transactionsTopic : shareStateTopic;
+  const size = host.node.coordinatorTopics[name];
   const { partitions, replicationFactor, segmentBytes } = size;
   const replicas = replicationFactor ?? defaultReplicas(host);
   const configs = [

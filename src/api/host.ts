@@ -1,3 +1,4 @@
+import type { CoordinatorTopicSize } from '../config/coordinator_topics.ts';
 import type { DynamicConfigs } from '../config/dynamic_configs.ts';
 import type { CallHeader } from '../calls/call_header.ts';
 import type { ProducerIds } from '../calls/producer_ids.ts';
@@ -8,7 +9,7 @@ import type { AbortedTransactions } from '../log/aborted_transactions.ts';
 import type { LogReader } from '../log/log_reader.ts';
 import type { ReadPosition } from '../log/read_position.ts';
 import type { MetadataImage } from '../metadata/metadata_image.ts';
-import type { TopicImage } from '../metadata/topic_image.ts';
+import type { CoordinatorTopic, TopicImage } from '../metadata/topic_image.ts';
 import type { AppendOrigin } from '../partition/append_origin.ts';
 import type { BatchRules } from '../partition/record_rules.ts';
 import type { TransactionVerifier } from '../partition/transaction_verifier.ts';
@@ -230,12 +231,8 @@ export interface NodeView {
   listenerName(listener: number): string;
   /** The address for clients that use this listener. */
   endpoint(listener: number): Endpoint;
-  /** How `__consumer_offsets` is created. */
-  readonly offsetsTopic: CoordinatorTopicSize;
-  /** How `__transaction_state` is created. */
-  readonly transactionsTopic: CoordinatorTopicSize;
-  /** How `__share_group_state` is created. */
-  readonly shareStateTopic: CoordinatorTopicSize;
+  /** How the topics of the coordinators are created. */
+  readonly coordinatorTopics: Readonly<Record<CoordinatorTopic, CoordinatorTopicSize>>;
   readonly topicDefaults: Pick<TopicDefaults, 'autoCreate' | 'onFirstUse'>;
   /** Configs from the start configuration. Those in the metadata override them. */
   readonly written: readonly WrittenConfig[];
@@ -262,15 +259,6 @@ export interface NodeView {
   readonly interBrokerPrincipal: string | null;
   /** Says why this node cannot use changed TLS configs, or returns null. It reads the stores that they name. */
   readonly tlsProblem: (before: DynamicConfigs, after: DynamicConfigs) => string | null;
-}
-
-interface CoordinatorTopicSize {
-  readonly partitions: number;
-  /** Null if it is not configured. */
-  readonly replicationFactor: number | null;
-  readonly segmentBytes: number;
-  /** Missing or null if it is not configured. */
-  readonly minInsyncReplicas?: number | null;
 }
 
 interface Endpoint {

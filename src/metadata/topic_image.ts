@@ -35,7 +35,7 @@ export class TopicImage {
     this.id = id;
     this.idWords = idWords;
     this.configs = configs;
-    this.isInternal = INTERNAL_TOPICS.has(name);
+    this.isInternal = isCoordinatorTopic(name);
   }
 
   get partitionCount(): number {
@@ -84,12 +84,12 @@ export const TRANSACTIONS_TOPIC = '__transaction_state';
 /** Stores which records each share group has dealt with. */
 export const SHARE_STATE_TOPIC = '__share_group_state';
 
-/** A topic in which coordinators store their state. The broker creates it at first use, and chooses its replicas. */
+/**
+ * A topic in which coordinators store their state; Kafka calls it internal. The broker creates it at first use, and
+ * chooses its replicas. Clients cannot write to it.
+ */
 export type CoordinatorTopic = typeof OFFSETS_TOPIC | typeof TRANSACTIONS_TOPIC | typeof SHARE_STATE_TOPIC;
 
 export function isCoordinatorTopic(name: string | null): name is CoordinatorTopic {
   return name === OFFSETS_TOPIC || name === TRANSACTIONS_TOPIC || name === SHARE_STATE_TOPIC;
 }
-
-/** Topics of the broker itself. Clients cannot write to them, and none is created as an ordinary topic on first use. */
-export const INTERNAL_TOPICS: ReadonlySet<string> = new Set([OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SHARE_STATE_TOPIC]);

@@ -1,4 +1,5 @@
 import type { LogDirectoryView, NodeView } from '../api/host.ts';
+import { coordinatorTopicSizes } from '../config/coordinator_topics.ts';
 import { dynamicTlsProblem } from '../config/dynamic_tls.ts';
 import { principalOn } from '../config/lock_out.ts';
 import type { NodeConfig } from '../config/node_config.ts';
@@ -22,23 +23,7 @@ export function nodeView(
     incarnationId,
     nodeId: config.nodeId,
     topicDefaults: config.topics,
-    offsetsTopic: {
-      partitions: config.groups.offsetsTopicPartitions,
-      replicationFactor: config.groups.offsetsTopicReplicationFactor,
-      segmentBytes: config.groups.offsetsTopicSegmentBytes,
-    },
-    transactionsTopic: {
-      partitions: config.transactions.topicPartitions,
-      replicationFactor: config.transactions.topicReplicationFactor,
-      segmentBytes: config.transactions.topicSegmentBytes,
-      minInsyncReplicas: config.transactions.topicMinInsyncReplicas,
-    },
-    shareStateTopic: {
-      partitions: config.shares.topicPartitions,
-      replicationFactor: config.shares.topicReplicationFactor,
-      segmentBytes: config.shares.topicSegmentBytes,
-      minInsyncReplicas: config.shares.topicMinInsyncReplicas,
-    },
+    coordinatorTopics: coordinatorTopicSizes(config),
     written: config.written,
     fetchBytesMax: config.network.fetchBytesMax,
     groupProtocols: config.groupProtocols,

@@ -1,6 +1,7 @@
 import type { Stalls } from '../base/stalls.ts';
 import type { ProducerIds } from '../calls/producer_ids.ts';
 import type { ThreadCalls } from '../calls/thread_calls.ts';
+import { protectiveConfigs } from '../config/coordinator_topics.ts';
 import type { NodeConfig } from '../config/node_config.ts';
 import { Coordinators } from '../coordinator/coordinators.ts';
 import { groupKind } from '../coordinator/group/group_kind.ts';
@@ -10,7 +11,6 @@ import { shareKind } from '../coordinator/share/share_kind.ts';
 import { transactionKind } from '../coordinator/transaction/transaction_kind.ts';
 import { toProducerId } from '../log/producer_id.ts';
 import type { MetadataImage } from '../metadata/metadata_image.ts';
-import { SHARE_STATE_TOPIC } from '../metadata/topic_image.ts';
 import { FROM_COORDINATOR } from '../partition/append_origin.ts';
 import type { ShardPorts } from '../port/shard_ports.ts';
 import type { Authorizer } from '../security/authorizer/authorizer.ts';
@@ -113,7 +113,7 @@ export function startCoordinator(coordinators: Coordinators, replica: Replica, a
 
 function losesRecords({ identity, topicConfig }: Replica): boolean {
   const { cleanupPolicy, retentionMs, retentionBytes } = topicConfig;
-  if (identity.topic !== SHARE_STATE_TOPIC) return cleanupPolicy.includes('delete');
+  if (protectiveConfigs(identity.topic)['cleanup.policy'] === 'compact') return cleanupPolicy.includes('delete');
   return (
     cleanupPolicy.includes('compact') ||
     (cleanupPolicy.includes('delete') && Math.max(retentionMs, retentionBytes) >= 0)

@@ -42,7 +42,11 @@ test('the topic of the transactions gets a minimum of two replicas only if it ha
   const created = (brokers: number, replicationFactor: number | null, minInsyncReplicas: number | null): unknown[] => {
     const broker = { isFenced: false, isInControlledShutdown: false };
     const host = {
-      node: { transactionsTopic: { partitions: 5, segmentBytes: 1024, replicationFactor, minInsyncReplicas } },
+      node: {
+        coordinatorTopics: {
+          __transaction_state: { partitions: 5, segmentBytes: 1024, replicationFactor, minInsyncReplicas },
+        },
+      },
       image: {
         configs: { ofBroker: () => ({ cluster: new Map() }) },
         cluster: { brokers: new Map(Array.from({ length: brokers }, (_, id) => [id, broker])) },

@@ -99,12 +99,14 @@ function findTwice(keyType: number, name: string): void {
       clock: { monotonicMs: () => 0 },
       node: {
         nodeId: 1,
-        offsetsTopic: {
-          partitions: 2,
-          replicationFactor: groups.offsetsTopicReplicationFactor,
-          segmentBytes: groups.offsetsTopicSegmentBytes,
+        coordinatorTopics: {
+          __consumer_offsets: {
+            partitions: 2,
+            replicationFactor: groups.offsetsTopicReplicationFactor,
+            segmentBytes: groups.offsetsTopicSegmentBytes,
+          },
+          __transaction_state: { partitions: 2, replicationFactor: null, segmentBytes: 1024, minInsyncReplicas: null },
         },
-        transactionsTopic: { partitions: 2, replicationFactor: null, segmentBytes: 1024, minInsyncReplicas: null },
         listenerName: () => 'PLAINTEXT',
         endpoint: () => ({ host: 'broker-1', port: 9092 }),
       },

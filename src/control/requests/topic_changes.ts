@@ -1,3 +1,4 @@
+import { coordinatorTopicSizes } from '../../config/coordinator_topics.ts';
 import { DynamicConfig } from '../../config/dynamic_config.ts';
 import type { NodeConfig } from '../../config/node_config.ts';
 import type { DecidedState, DecisionRejection } from '../../controller/decider.ts';
@@ -8,7 +9,7 @@ import { TopicCreator, TopicRejection, type PlannedTopic } from '../../controlle
 import { namedTopics, TopicDeleter, type NamedTopic } from '../../controller/topic_deleter.ts';
 import { kafkaTiering } from '../../controller/tiered_topics.ts';
 import type { MetadataRecord } from '../../metadata/records.ts';
-import { isCoordinatorTopic, OFFSETS_TOPIC, SHARE_STATE_TOPIC } from '../../metadata/topic_image.ts';
+import { isCoordinatorTopic } from '../../metadata/topic_image.ts';
 import type { Entropy } from '../../port/entropy.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
 import type { CreateTopicsRequest, createTopicsResponse } from '../../protocol/schema/19_create_topics.ts';
@@ -184,12 +185,8 @@ export class TopicChanges {
    * has counted them, because it does not know the members. No group or transaction would work until they have left.
    */
   #withoutGoneReplicas(topic: TopicToCreate, { image, placer }: PartitionCreatorOptions): TopicToCreate {
-    const { groups, transactions, shares } = this.#config;
-    const chosen =
-      topic.name === OFFSETS_TOPIC
-        ? groups.offsetsTopicReplicationFactor
-        : (topic.name === SHARE_STATE_TOPIC ? shares : transactions).topicReplicationFactor;
-    if (!isCoordinatorTopic(topic.name) || chosen !== null) return topic;
+    if (!isCoordinatorTopic(topic.name)) return topic;
+    if (coordinatorTopicSizes(this.#config)[topic.name].replicationFactor !== null) return topic;
     const gone = [...image.cluster.brokers.keys()].filter(this.#isGone).length;
     const possible = Math.max(1, placer.candidates.length, topic.replicationFactor - gone);
     return { ...topic, replicationFactor: Math.min(topic.replicationFactor, possible) };

@@ -2,7 +2,7 @@ import { fitsWhenEncoded } from '../record_text.ts';
 import { ZERO_UUID } from '../../base/uuid.ts';
 import type { EncodedCall } from '../../calls/call_kind.ts';
 import { Call } from '../../calls/table.ts';
-import { INTERNAL_TOPICS, OFFSETS_TOPIC } from '../../metadata/topic_image.ts';
+import { isCoordinatorTopic, OFFSETS_TOPIC } from '../../metadata/topic_image.ts';
 import { ADD_OF_BROKERS_FROM, type ErrorOf, topicResultsOf } from '../../partition/transaction_verifier.ts';
 import { coordinatorPartition } from '../../protocol/coordinator_partition.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
@@ -76,7 +76,7 @@ function addPartitions({ partitionCount, topicId }: TransactionHost, report: Pro
       const knowsFenced = client.apiVersion >= FENCED_FROM.addPartitions;
       const respond = (errorOf: ErrorOf): void => answer(withResults(body, errorOf));
       const check: ErrorOf = (name, partition) => {
-        if (!isFromBroker && INTERNAL_TOPICS.has(name)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+        if (!isFromBroker && isCoordinatorTopic(name)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
         return partition >= 0 && partition < partitionCount(name)
           ? ErrorCode.NONE
           : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;

@@ -1,7 +1,7 @@
 import { ByteReader } from '../../../src/base/bytes.ts';
 import { isPrepared } from '../../../src/coordinator/transaction/transaction.ts';
 import { TransactionFormat, type TransactionRecord } from '../../../src/coordinator/transaction/transaction_records.ts';
-import { INTERNAL_TOPICS, TRANSACTIONS_TOPIC } from '../../../src/metadata/topic_image.ts';
+import { isCoordinatorTopic, TRANSACTIONS_TOPIC } from '../../../src/metadata/topic_image.ts';
 import { BitRot } from '../bit_rot.ts';
 import type { Finding } from '../checkers/checkers.ts';
 import { MetadataTruth } from '../checkers/metadata_truth.ts';
@@ -269,7 +269,7 @@ export class TransactionRun {
     const scripts = [fetchOffsets()];
     for (const log of this.#livingLogs()) {
       const { replicas, leader } = truth.partition(log.topicId, log.partition)!;
-      if (!INTERNAL_TOPICS.has(log.topic)) scripts.push(...replicas.map((replica) => readAll(log, replica)));
+      if (!isCoordinatorTopic(log.topic)) scripts.push(...replicas.map((replica) => readAll(log, replica)));
       else if (isCompacted(this.#nodes.all[leader - 1], log)) count(`${log.topic} compacted`);
     }
     if (!this.#complete(process, process.together(scripts))) {

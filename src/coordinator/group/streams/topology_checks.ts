@@ -1,5 +1,5 @@
 import { shortened } from '../../../base/visible_text.ts';
-import { INTERNAL_TOPICS } from '../../../metadata/topic_image.ts';
+import { isCoordinatorTopic } from '../../../metadata/topic_image.ts';
 import { topicNameProblem } from '../../../metadata/topic_names.ts';
 import { ErrorCode } from '../../../protocol/errors.ts';
 import type { StreamsGroupTopologyValue } from '../../../protocol/schema/group_coordinator/23_streams_group_topology.ts';
@@ -45,7 +45,7 @@ function problemOf(one: Subtopology, { readers }: Topology): string | null {
     ...one.repartitionSinkTopics,
     ...one.stateChangelogTopics.map((topic) => topic.name),
   ]) {
-    if (INTERNAL_TOPICS.has(name)) return `uses ${name}, which belongs to the brokers`;
+    if (isCoordinatorTopic(name)) return `uses ${name}, which belongs to the brokers`;
     if (topicNameProblem(name) !== null) return `uses "${shortened(name)}", which no topic can be called`;
   }
   if (inputs.length === 0) return 'reads no topic';
