@@ -20,10 +20,14 @@ export function readPem(written: string): Store {
   return {
     trusted: certificates.filter((_, at) => !isDistrusted(Buffer.from(found[at]![2]!, 'base64'))),
     keys(password) {
-      const pkcs8 = blocks.filter(([, label, body]) => mayBeEncryptedPkcs8(label!, body!));
-      checkKeyIterations(pkcs8.map(({ 2: body }) => new Der(Buffer.from(body!, 'base64'))));
-      return labelled('PRIVATE KEY').map(([, label, body]) => {
-        const key = privateKeyOf(withLines(label!, body!), password);
+      const keys = labelled('PRIVATE KEY').map(([, label, body]) => ({
+        label: label!,
+        der: derOfKey(body!, password),
+      }));
+      // OpenSSL also decrypts a key that has the label of a plain one. It gets only the bytes that are checked here.
+      checkKeyIterations(keys.filter(({ label }) => PKCS8_LABEL.test(label)).map(({ der }) => new Der(der)));
+      return keys.map(({ label, der }) => {
+        const key = privateKeyOf(withLines(label, der.toString('base64')), password);
         if (certificates.length === 0) throw new StoreError('it has no certificate; put that into the same file');
         const own = certificates.find((certificate) => certificate.checkPrivateKey(key));
         if (own === undefined) throw new StoreError(KEY_WITHOUT_CERTIFICATE);
@@ -33,9 +37,23 @@ export function readPem(written: string): Store {
   };
 }
 
-/** OpenSSL also decrypts a key that has the label of a plain one. With DEK-Info, the key has OpenSSL's traditional encryption. */
-function mayBeEncryptedPkcs8(label: string, body: string): boolean {
-  return label === 'ENCRYPTED PRIVATE KEY' || (label === 'PRIVATE KEY' && !body.includes('DEK-Info:'));
+/** Decodes a key, and removes OpenSSL's traditional encryption, which could hide a second one with any number of iterations. */
+function derOfKey(body: string, password: string | null): Buffer {
+  const { encryption, base64 } = partsOf(body);
+  const bytes = Buffer.from(base64, 'base64');
+  if (encryption === null) return bytes;
+  const { createDecipheriv, getCipherInfo, hash } = lateCrypto();
+  const [cipher, iv] = [encryption.split(',')[0]!, Buffer.from(encryption.split(',')[1]!, 'hex')];
+  try {
+    // This is EVP_BytesToKey with one round of MD5. Two digests are enough for the longest key.
+    const salted = Buffer.concat([Buffer.from(password ?? ''), iv.subarray(0, 8)]);
+    const first = hash('md5', salted, 'buffer');
+    const secret = Buffer.concat([first, hash('md5', Buffer.concat([first, salted]), 'buffer')]);
+    const decipher = createDecipheriv(cipher, secret.subarray(0, getCipherInfo(cipher)?.keyLength), iv);
+    return new Der(Buffer.concat([decipher.update(bytes), decipher.final()])).encoded;
+  } catch (error) {
+    throw unreadableKey(error);
+  }
 }
 
 /** Whether text stands before the BEGIN of this line. OpenSSL skips such a block, so people remove an authority that way. */
@@ -65,11 +83,16 @@ export function certificateFromDer(der: Buffer): X509Certificate {
 
 /** Restores the lines that OpenSSL expects. A value in a properties file has spaces or nothing in their place. */
 export function withLines(label: string, body: string): string {
-  // OpenSSL's traditional format describes the encryption of a key in two lines before it.
-  const encryption = /DEK-Info: *([\w-]+,(?:[0-9A-F]{16}){1,2})/.exec(body);
-  const header = encryption === null ? '' : `Proc-Type: 4,ENCRYPTED\nDEK-Info: ${encryption[1]}\n\n`;
-  const base64 = body.slice(encryption === null ? 0 : encryption.index + encryption[0].length).replace(/\s/g, '');
+  const { encryption, base64 } = partsOf(body);
+  const header = encryption === null ? '' : `Proc-Type: 4,ENCRYPTED\nDEK-Info: ${encryption}\n\n`;
   return `-----BEGIN ${label}-----\n${header}${base64.replace(/.{1,64}/g, '$&\n')}-----END ${label}-----\n`;
+}
+
+/** OpenSSL's traditional format names the cipher and the initialization vector of a key in a header before it. */
+function partsOf(body: string): { readonly encryption: string | null; readonly base64: string } {
+  const header = /DEK-Info: *([\w-]+,(?:[0-9A-F]{16}){1,2})/.exec(body);
+  const base64 = body.slice(header === null ? 0 : header.index + header[0].length).replace(/\s+/g, '');
+  return { encryption: header?.[1] ?? null, base64 };
 }
 
 function privateKeyOf(key: string, password: string | null): KeyObject {
@@ -81,6 +104,7 @@ function privateKeyOf(key: string, password: string | null): KeyObject {
 }
 
 const BEGIN = '-----BEGIN ';
+const PKCS8_LABEL = /^(?:ENCRYPTED )?PRIVATE KEY$/;
 const REJECTED_PURPOSES = 0xa0;
 /** serverAuth, clientAuth and anyExtendedKeyUsage */
 const TLS_PURPOSES: ReadonlySet<string> = new Set(['1.3.6.1.5.5.7.3.1', '1.3.6.1.5.5.7.3.2', '2.5.29.37.0']);

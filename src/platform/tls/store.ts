@@ -23,8 +23,10 @@ export const KEY_WITHOUT_CERTIFICATE = 'its private key does not belong to its c
 
 /** Says why OpenSSL could not decrypt a private key. Without a flag, Node has none of the ciphers DES, RC2 and RC4. */
 export function unreadableKey(error: unknown): StoreError {
-  const { opensslErrorStack = [] } = error as { opensslErrorStack?: string[] };
-  const lacksCipher = opensslErrorStack.some((line) => line.endsWith('digital envelope routines::unsupported'));
+  const { opensslErrorStack = [], message } = error as Error & { opensslErrorStack?: string[] };
+  const lacksCipher = [message, ...opensslErrorStack].some((line) =>
+    line.endsWith('digital envelope routines::unsupported'),
+  );
   const outdated = 'its private key is encrypted with DES, RC2 or RC4, which Millrace lacks; export it again with AES';
   return new StoreError(lacksCipher ? outdated : WRONG_KEY_PASSWORD);
 }

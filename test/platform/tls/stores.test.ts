@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { createCipheriv, createPrivateKey, hash, X509Certificate } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { test, type TestContext } from 'node:test';
 import { createAuthority, issueCertificate } from '../../../src/platform/tls/certificates.ts';
@@ -184,6 +184,26 @@ test('a subject is spelled as by Java, so that the ACLs of Apache Kafka match', 
   assert.equal(subjectIn('odd.pem'), odd);
 });
 
+/** Encrypts a key in the traditional way of OpenSSL. `before` stands between the label and the header. */
+function withDekInfo(label: string, der: Buffer, before = ''): string {
+  const iv = Buffer.alloc(16, 0xab);
+  const secret = hash('md5', Buffer.concat([Buffer.from(KEY), iv.subarray(0, 8)]), 'buffer');
+  const cipher = createCipheriv('aes-128-cbc', secret, iv);
+  const body = Buffer.concat([cipher.update(der), cipher.final()]).toString('base64');
+  return `-----BEGIN ${label}-----\n${before}\nDEK-Info: AES-128-CBC,${'AB'.repeat(16)}\n\n${body}\n-----END ${label}-----\n`;
+}
+
+test('a key in PKCS #8 can have the traditional encryption', async () => {
+  const { key, certificate } = await createAuthority({ subject: 'CN=ca', validDays: 1 });
+  const der = createPrivateKey(key).export({ format: 'der', type: 'pkcs8' });
+  const read = (pemKey: string, keyPassword: string): string => chains({ pemKey, pemChain: certificate, keyPassword });
+  assert.equal(read(withDekInfo('PRIVATE KEY', der), KEY), 'ca');
+  assert.match(read(withDekInfo('PRIVATE KEY', der), 'wrong'), /ssl.key.password may be wrong/);
+  // The key of AES-256 is longer than one digest.
+  const longer = createPrivateKey(key).export({ format: 'pem', type: 'sec1', cipher: 'aes-256-cbc', passphrase: KEY });
+  assert.equal(read(String(longer), KEY), 'ca');
+});
+
 test('a store whose password takes too many iterations is refused before the first', (t) => {
   const [bytes, threeMillion, sixMillion] = [value('04', '00'.repeat(16)), '02032dc6c0', '02035b8d80'];
   const pbes2 = (derivation: string, ...numbers: string[]): string =>
@@ -194,6 +214,9 @@ test('a store whose password takes too many iterations is refused before the fir
   const pem = (hex: string): string =>
     `-----BEGIN ENCRYPTED PRIVATE KEY-----${Buffer.from(hex, 'hex').toString('base64')}-----END ENCRYPTED PRIVATE KEY-----`;
   const stores = {
+    wrapped: withDekInfo('PRIVATE KEY', Buffer.from(key, 'hex')).repeat(2),
+    decoy: withDekInfo('ENCRYPTED PRIVATE KEY', Buffer.from(key, 'hex'), 'MAMCAQA=').repeat(2),
+    falseHeader: pem(key).replaceAll('ENCRYPTED ', '').replace('-----END', 'DEK-Info:$&').repeat(2),
     mac: pkcs12(plain(), sequence(sequence(sequence('06052b0e03021a'), bytes), bytes, sixMillion)),
     certificates: pkcs12(plain(typed('0706', sequence('020100', sequence(pkcs('0701'), tripleDes, bytes))))),
     keys: pkcs12(plain(plain(typed('0c0a0102', key).repeat(2)))),
