@@ -108,6 +108,7 @@ export class CertificateKeeper implements OwnCertificate {
         const hosts = this.#lackingHosts(facts).join(', ');
         // Other nodes refuse a certificate for former addresses, so this is the deadlock of `#reportExpiry`.
         if (hosts !== '') log.warn(NEW_HOSTS, { hosts });
+        if (!this.#isOwnCertificate(facts)) log.warn(OF_OTHER_NODE, { file: this.#files.nodePath });
         return this.#renewIn(0, 0);
       }
       const problem = await this.#renew(true, mountProblem);
@@ -180,6 +181,12 @@ export class CertificateKeeper implements OwnCertificate {
     if (present === null) return hosts;
     const own = certificatesIn(present.certificate)[0]!;
     return hosts.filter((host) => !isForHost(own, host, true));
+  }
+
+  /** Whether the present certificate names the directory of this node. A controller renews no other. */
+  #isOwnCertificate({ directoryId }: NodeFacts): boolean {
+    const present = this.#files.read();
+    return present !== null && certificatesIn(present.certificate)[0]!.subject.endsWith(`CN=${directoryId}`);
   }
 
   /** Whether a node with the secret can start although it cannot store a new certificate, for example on a full disk. */
@@ -288,6 +295,9 @@ const EXPIRED =
 const NEW_HOSTS =
   'the certificate of this node lacks new hosts, and only a controller that has the secret and follows a leader renews ' +
   'it; if there is no such controller, start this node once with millrace.cluster.secret';
+const OF_OTHER_NODE =
+  'the certificate of this node belongs to another node, so it will expire without a renewal; restore the own file, or ' +
+  'start this node once with millrace.cluster.secret';
 const DAMAGED =
   'a certificate file of this node is damaged or cannot be read; restore it, or start the node once with millrace.cluster.secret';
 const NO_CREDENTIALS =

@@ -398,3 +398,14 @@ test('a node without the secret warns if it has moved to a host that its certifi
   await start('millrace.seeds=127.0.0.2:9093');
   match(warnings.join(), /lacks new hosts.* once with millrace.cluster.secret/);
 });
+
+test('a node without the secret warns if it starts with the certificate of another node', async (t) => {
+  const [other, node] = [
+    setUp(t, `millrace.seeds=127.0.0.1:9093\n${SECRET}`),
+    setUp(t, 'millrace.seeds=127.0.0.1:9093'),
+  ];
+  await other.start();
+  node.files.write(other.files.read()!);
+  ok((await node.start()) instanceof CertificateKeeper);
+  match(node.warnings.join(), /belongs to another node.* once with millrace.cluster.secret/);
+});
