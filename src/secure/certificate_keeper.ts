@@ -239,14 +239,17 @@ export class CertificateKeeper implements OwnCertificate {
   }
 
   /**
-   * Refuses a certificate that is not valid now, as long as the renewal can wait a day. A controller issues such a certificate
-   * if its clock has jumped. With that certificate, this node could not vote after a restart.
+   * Refuses a certificate that is not valid now or ends much sooner than the present one, as long as the renewal can wait a
+   * day. A controller issues such a certificate if its clock has jumped. With it, this node could not vote after a restart.
    */
   #keepingValid(question: CertificateQuestion): CertificateQuestion {
     return async (controller, wish) => {
       const issued = await question(controller, wish);
-      if ('why' in issued || !this.#canWaitDay || isValidNow(certificatesIn(issued.certificate)[0]!)) return issued;
-      return { why: 'issues a certificate that is not valid now; compare the clocks of the nodes', isRefusal: false };
+      if ('why' in issued || !this.#canWaitDay) return issued;
+      const offered = certificatesIn(issued.certificate)[0]!;
+      if (isValidNow(offered) && offered.validToDate.getTime() >= this.#expiryMs - CLOCK_SKEW_MS_MAX) return issued;
+      const why = 'issues a certificate that is not valid now or expires too soon; compare the clocks of the nodes';
+      return { why, isRefusal: false };
     };
   }
 

@@ -353,7 +353,7 @@ test('a node without the secret keeps its valid certificate if the clock of the 
     moveClock(-skewMs);
     return files.read()!;
   };
-  const wrong = [await issueAt(3 * DAY_MS), await issueAt(-100 * DAY_MS)];
+  const wrong = [await issueAt(3 * DAY_MS), await issueAt(-100 * DAY_MS), await issueAt(HOUR_MS - CERTIFICATE_MS)];
   const right = await issueAt(HOUR_MS);
   const own = await issueAt(0);
   seed.setSecureContext({ key: own.key, cert: own.certificate });
