@@ -1,5 +1,5 @@
 import { isWellFormedHost } from '../config/address.ts';
-import { SUBJECT_ADVICE, subjectMistake } from '../config/subject_spelling.ts';
+import { realmMistake, SUBJECT_ADVICE, subjectMistake } from '../config/subject_spelling.ts';
 import { hasLostCharacters } from '../config/value.ts';
 import { implies } from './acl_words.ts';
 import type { Acl } from './shapes/acls.ts';
@@ -92,12 +92,9 @@ export function quotaWarnings({ user, clientId }: QuotaEntity): string[] {
   return [...warnings, ...realmWarnings(user ?? '')];
 }
 
-/** Warns of a name as `klist` shows it. Capitals tell a realm from the domain of an email address. */
 function realmWarnings(name: string): string[] {
-  if (!/^[^=@]+@[A-Z][A-Z\d._-]*$/.test(name)) return [];
-  return [
-    `"${name}" matches no Kerberos user, because a user's name never has a realm; by default, it is the part before / or @`,
-  ];
+  const mistake = realmMistake(name);
+  return mistake === null ? [] : [`"${name}" ${mistake}`];
 }
 
 function isAddressOfClients(host: string): boolean {

@@ -1,6 +1,6 @@
 import type { Findings } from './problems.ts';
 import { NODE_PRINCIPAL } from './secure_config.ts';
-import { subjectMistake } from './subject_spelling.ts';
+import { realmMistake, subjectMistake } from './subject_spelling.ts';
 import type { ConfigValues } from './values.ts';
 
 /** How clients are authorized by ACLs. */
@@ -38,20 +38,9 @@ export function readAuthorizer(values: ConfigValues, findings: Findings): Author
   const superUsers = written.map((user) => user.trim()).filter((user) => user !== '');
   if (!superUsers.every((user) => user.includes(':'))) {
     findings.error(values, 'super.users', 'must be principals with semicolons between them, such as User:a;User:b');
-  } else if (superUsers.includes('User:')) {
-    const danger = 'gives all rights to each certificate whose subject or mapped name is empty';
-    findings.warn(values, 'super.users', `has User: without a name, which ${danger}; add the name, or remove it`);
-  } else if (superUsers.some((user) => /^user\s*:/i.test(user) && !/^User:\S/.test(user))) {
-    findings.warn(
-      values,
-      'super.users',
-      'has a principal that nobody has; write User:NAME, with this case and no space',
-    );
-  } else if (superUsers.some((user) => /,\s*User:/.test(user))) {
-    findings.warn(values, 'super.users', 'has a comma between two users, which makes them one name; use a semicolon');
   } else {
-    for (const mistake of new Set(superUsers.map(subjectMistake))) {
-      if (mistake !== null) findings.warn(values, 'super.users', `has a principal that ${mistake}`);
+    for (const remark of new Set(superUsers.map(remarkOnSuperUser))) {
+      if (remark !== null) findings.warn(values, 'super.users', remark);
     }
   }
   const early = values.listOrNull('early.start.listeners') ?? values.list('controller.listener.names');
@@ -63,3 +52,21 @@ export function readAuthorizer(values: ConfigValues, findings: Findings): Author
     ...(values.boolean('millrace.secure') && { nodePrincipal: NODE_PRINCIPAL }),
   };
 }
+
+/** Completes the sentence "super.users …" if a principal is not who it seems to be. Otherwise returns null. */
+function remarkOnSuperUser(user: string): string | null {
+  if (user === 'User:') {
+    const danger = 'gives all rights to each certificate whose subject or mapped name is empty';
+    return `has User: without a name, which ${danger}; add the name, or remove it`;
+  }
+  if (/^user\s*:/i.test(user) && !/^User:\S/.test(user)) {
+    return 'has a principal that nobody has; write User:NAME, with this case and no space';
+  }
+  if (/,\s*User:/.test(user)) return 'has a comma between two users, which makes them one name; use a semicolon';
+  if (/^[^=]*\*/.test(user)) return 'has a *, which is no wildcard here; name each user';
+  if (user.startsWith('User:User:')) return 'has a second User:, which counts as a part of the name; leave it out';
+  const mistake = subjectMistake(user) ?? realmMistake(user) ?? (/^User:cn=/.test(user) ? LOWER_CASE : null);
+  return mistake === null ? null : `has a principal that ${mistake}`;
+}
+
+const LOWER_CASE = 'matches a certificate only if a mapping rule gives that name; a subject has CN= in capitals';

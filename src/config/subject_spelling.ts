@@ -1,4 +1,4 @@
-/** Recognises the subject of a certificate as other tools print it. Such a principal in an ACL or in `super.users` matches nobody. */
+/** Recognises a certificate's subject or a Kerberos name as other tools print it. Such a principal in an ACL or in `super.users` matches nobody. */
 
 /** Completes the sentence "the principal …" if its subject is misspelled. Otherwise returns null. */
 export function subjectMistake(principal: string): string | null {
@@ -19,6 +19,12 @@ export function subjectMistake(principal: string): string | null {
     return 'matches no certificate; write its subject as the audit log shows it';
   }
   return null;
+}
+
+/** Does the same for a name as `klist` shows it. Capitals tell a realm from the domain of an email address. */
+export function realmMistake(name: string): string | null {
+  if (!/^[^=@]+@[A-Z][A-Z\d._-]*$/.test(name)) return null;
+  return "matches no Kerberos user, because a user's name never has a realm; by default, it is the part before / or @";
 }
 
 export const SUBJECT_ADVICE =

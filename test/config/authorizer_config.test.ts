@@ -101,3 +101,16 @@ test('an invalid allow.everyone.if.no.acl.found of a listener stops no node', ()
 test('a super user without a name is not called harmless', () => {
   match(warningsOf(AUTHORIZER, 'super.users=User:a;User:'), /all rights to each certificate/);
 });
+
+test('each super user that is not who it seems to be causes a warning', () => {
+  for (const [user, advice] of [
+    ['User:*', /no wildcard/],
+    ['User:User:a', /second User:/],
+    ['User:cn=a,o=b', /in capitals/],
+    ['User:kafka/host@EXAMPLE.COM', /never has a realm/],
+  ] as const) {
+    match(warningsOf(AUTHORIZER, `super.users=User:admin;${user}`), advice);
+    match(warningsOf(AUTHORIZER, `super.users=user:admin;${user}`), advice);
+  }
+  equal(warningsOf(AUTHORIZER, 'super.users=User:a@example.com;User:CN=*.example.com'), '');
+});
