@@ -44,7 +44,7 @@ export class TlsProblem {
  * whether the stores can be used.
  */
 export function readTlsSettings(lookup: SslLookup, side: 'server' | 'client'): TlsSettings | TlsProblem {
-  const text = (key: string): string | null => lookup(key)?.trim() || null;
+  const text = textsOf(lookup);
   if ((text('ssl.engine.factory.class') ?? KAFKA_ENGINE) !== KAFKA_ENGINE) {
     return new TlsProblem('ssl.engine.factory.class', 'names a Java class, which Millrace cannot run; remove it');
   }
@@ -52,13 +52,13 @@ export function readTlsSettings(lookup: SslLookup, side: 'server' | 'client'): T
     const remedy = 'restrict peers by the trust store or by ACLs, and then remove it';
     return new TlsProblem('ssl.trustmanager.algorithm', `names a check that Millrace cannot run; ${remedy}`);
   }
-  const keys = readKeys(text);
+  const keys = readKeys(lookup);
   if (keys instanceof TlsProblem) return keys;
   if (keys === null && side === 'server') {
     const others = 'or else ssl.keystore.key and ssl.keystore.certificate.chain';
     return new TlsProblem('ssl.keystore.location', `must be set, ${others}, because TLS needs a certificate`);
   }
-  const trust = readTrust(text);
+  const trust = readTrust(lookup);
   if (trust instanceof TlsProblem) return trust;
   const clientAuth = CLIENT_AUTH.find((one) => one === (text('ssl.client.auth')?.toLowerCase() ?? 'none'));
   if (clientAuth === undefined) return new TlsProblem('ssl.client.auth', `must be one of ${CLIENT_AUTH.join(', ')}`);
@@ -149,13 +149,17 @@ export function listenerTlsOf(origin: TlsOrigin, configs: ReadonlyMap<string, st
   return { ...origin, ...settings, isRenewedByNode: origin.isFixed, principalRules, configs };
 }
 
-type Text = (key: string) => string | null;
+/** Returns a lookup that trims each text, and takes an empty one for none. */
+function textsOf(lookup: SslLookup): (key: string) => string | null {
+  return (key) => lookup(key)?.trim() || null;
+}
 
-function readKeys(text: Text): KeySource | TlsProblem | null {
+function readKeys(lookup: SslLookup): KeySource | TlsProblem | null {
+  const text = textsOf(lookup);
   const keyPassword = text('ssl.key.password');
   const pemKey = text('ssl.keystore.key');
   const pemChain = text('ssl.keystore.certificate.chain');
-  const file = readStoreFile(text, 'ssl.keystore');
+  const file = readStoreFile(lookup, 'ssl.keystore', 'ssl.keystore.key');
   if (file instanceof TlsProblem) return file;
   if (pemKey === null && pemChain === null) return file && { ...file, keyPassword };
   if (pemKey === null) return new TlsProblem('ssl.keystore.certificate.chain', 'needs ssl.keystore.key');
@@ -164,20 +168,9 @@ function readKeys(text: Text): KeySource | TlsProblem | null {
   return { pemKey, pemChain, keyPassword };
 }
 
-function readTrust(text: Text): TrustSource | TlsProblem | null {
-  const pemCertificates = text('ssl.truststore.certificates');
-  // The password shows that a store was meant. Without one, every public authority would be trusted.
-  if (
-    pemCertificates === null &&
-    text('ssl.truststore.location') === null &&
-    text('ssl.truststore.password') !== null
-  ) {
-    return new TlsProblem('ssl.truststore.password', 'needs ssl.truststore.location');
-  }
-  const file = readStoreFile(text, 'ssl.truststore');
-  if (file instanceof TlsProblem && file.key === 'ssl.truststore.password') {
-    return new TlsProblem(file.key, 'must not be set together with ssl.truststore.certificates');
-  }
+function readTrust(lookup: SslLookup): TrustSource | TlsProblem | null {
+  const pemCertificates = textsOf(lookup)('ssl.truststore.certificates');
+  const file = readStoreFile(lookup, 'ssl.truststore', 'ssl.truststore.certificates');
   if (pemCertificates === null || file instanceof TlsProblem) return file;
   if (file === null) return { pemCertificates };
   return new TlsProblem('ssl.truststore.location', 'must not be set together with ssl.truststore.certificates');
@@ -187,13 +180,26 @@ function emptyTrustKey(lookup: SslLookup): string | undefined {
   return ['ssl.truststore.location', 'ssl.truststore.certificates'].find((key) => lookup(key)?.trim() === '');
 }
 
-function readStoreFile(text: Text, store: 'ssl.keystore' | 'ssl.truststore'): StoreFile | TlsProblem | null {
+/** @param inlineKey the config that holds the content of the store in place of a file */
+function readStoreFile(
+  lookup: SslLookup,
+  store: 'ssl.keystore' | 'ssl.truststore',
+  inlineKey: string,
+): StoreFile | TlsProblem | null {
+  const text = textsOf(lookup);
   const type = STORE_TYPES.find((one) => one === (text(`${store}.type`)?.toUpperCase() ?? 'JKS'));
   if (type === undefined) return new TlsProblem(`${store}.type`, `must be one of ${STORE_TYPES.join(', ')}`);
   const path = text(`${store}.location`);
   const password = text(`${store}.password`);
   if (path !== null) return { path, type, password };
-  return password === null || type === 'PEM' ? null : new TlsProblem(`${store}.password`, `needs ${store}.location`);
+  if (password === null) return null;
+  const isInline = text(inlineKey) !== null;
+  // The password shows that a store was meant. Without a trust store, every public authority would be trusted.
+  if (type === 'PEM' && (isInline || store === 'ssl.keystore')) return null;
+  if (isInline) return new TlsProblem(`${store}.password`, `must not be set together with ${inlineKey}`);
+  return lookup(`${store}.location`)?.trim() === ''
+    ? new TlsProblem(`${store}.location`, `is empty, although ${store}.password is set; name the file of the store`)
+    : new TlsProblem(`${store}.password`, `needs ${store}.location`);
 }
 
 function listOf(text: string | null): string[] {

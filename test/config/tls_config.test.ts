@@ -80,10 +80,11 @@ test('configs that cannot protect as they say stop the start, and show no secret
     [`${LISTENERS}ssl.keystore.certificate.chain=hush`, /needs ssl\.keystore\.key/],
     [`${FILE}ssl.keystore.key=hush\nssl.keystore.certificate.chain=hush`, /together with ssl\.keystore\.key/],
     [`${FILE}ssl.truststore.certificates=hush`, /must not be set together/],
-    [`${FILE}ssl.truststore.location=\nssl.truststore.password=hush`, /needs ssl\.truststore\.location/],
+    [`${FILE}ssl.truststore.location=\nssl.truststore.password=hush`, /ssl\.truststore\.location .* is empty/],
+    [`${LISTENERS}ssl.keystore.location=/a\nssl.truststore.password=hush`, /needs ssl\.truststore\.location/],
     [
       `${FILE}ssl.truststore.location=\nssl.truststore.type=PEM\nssl.truststore.password=hush`,
-      /needs ssl\.truststore\.location/,
+      /ssl\.truststore\.location .* is empty/,
     ],
     [
       `${FILE}ssl.truststore.location=\nssl.truststore.certificates=hush\nssl.truststore.password=hush`,
@@ -354,4 +355,11 @@ test('a message shows that a secret is empty', () => {
   const lines = `${LISTENERS}ssl.keystore.location=/node.jks\nssl.truststore.certificates=\nssl.client.auth=required`;
   const { errors } = resolveFile(lines);
   assert.match(errors.join(), /^ssl\.truststore\.certificates = +\(\S+\) is empty/);
+});
+
+test('an empty location of a store is named as the mistake, and not its password', () => {
+  for (const store of ['ssl.keystore', 'ssl.truststore']) {
+    const { errors } = resolveFile(`${FILE}${store}.location=\n${store}.password=hush`);
+    assert.match(errors[0]!, new RegExp(`^${store}.location = .* is empty`));
+  }
 });
