@@ -1,5 +1,6 @@
 import { rejectedUsers } from '../../api/51_alter_user_scram_credentials.ts';
 import { rejectedCreation, rejectedRenewal } from '../../api/token_requests.ts';
+import { shortened } from '../../base/visible_text.ts';
 import type { Executor } from '../../calls/executor.ts';
 import { Call } from '../../calls/table.ts';
 import type { NodeConfig } from '../../config/node_config.ts';
@@ -11,6 +12,8 @@ import { planScramChanges } from '../../controller/scram_changes.ts';
 import { newUuid } from '../../log-dirs/format_directory.ts';
 import { RECORDS_PER_APPEND_MAX } from '../../metadata/records.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
+import type { CreateAclsRequest } from '../../protocol/schema/30_create_acls.ts';
+import { whyIneffective } from '../../security/authorizer/acl_authorizer.ts';
 import { partiesOf, tokenHmacs } from '../../security/delegation_token.ts';
 import type { ControlEvents } from '../control_events.ts';
 import type { ControlPorts } from '../control_ports.ts';
@@ -81,7 +84,10 @@ export class SecurityChanges {
         this.#decisions.decide(
           false,
           ({ image }) => planAclCreation(image, creations, aclsMax, () => newUuid(entropy)),
-          ({ results }) => answer({ results }),
+          ({ results }) => {
+            this.#warnOfIneffective(creations.filter((_, at) => results[at]!.errorCode === ErrorCode.NONE));
+            answer({ results });
+          },
           (rejection) => answer({ results: creations.map(() => rejection) }),
         ),
       ),
@@ -94,6 +100,16 @@ export class SecurityChanges {
         ),
       ),
     ];
+  }
+
+  /** Logs one line for a request. A command cannot warn of these ACLs, because `super.users` is hidden from clients. */
+  #warnOfIneffective(created: CreateAclsRequest['creations']): void {
+    const { authorizer } = this.#config;
+    for (const acl of created) {
+      const why = authorizer && whyIneffective(authorizer, acl);
+      if (why !== null)
+        return this.#ports.log.warn('a new ACL has no effect', { principal: shortened(acl.principal), why });
+    }
   }
 
   #scramExecutor(link: ControllerLink): Executor {

@@ -211,3 +211,15 @@ const REMEMBERED_NAME_LENGTH_MAX = 1024;
 /** Estimates, without the characters. */
 const CLIENT_BYTES = 1024;
 const NAME_BYTES = 64;
+
+/** Says why the rules of this node never ask an ACL that seems to change somebody's rights. Otherwise returns null. */
+export function whyIneffective(
+  { superUsers, nodePrincipal }: AuthorizerConfig,
+  { principal, operation, permissionType }: Pick<Acl, 'principal' | 'operation' | 'permissionType'>,
+): string | null {
+  if (operation === Operation.ClusterAction && nodePrincipal !== undefined) {
+    return 'with millrace.secure, only nodes have ClusterAction, whatever the ACLs say';
+  }
+  if (permissionType !== Permission.Deny || !superUsers.includes(principal)) return null;
+  return 'no ACL denies anything to a super user; remove the principal from super.users on all nodes, or use another one';
+}
