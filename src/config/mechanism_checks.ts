@@ -1,6 +1,7 @@
 import { variablesWithOptionFiles, type Variables } from '../base/java_options.ts';
 import { isLoopback } from './address.ts';
 import { readKerberosClient, readKerberosServer } from './kerberos_config.ts';
+import { readListenerKey, withoutListener } from './listener_keys.ts';
 import type { NodeConfig } from './node_config.ts';
 import { readOAuthClient } from './oauth_client_config.ts';
 import { JWKS_URL, readOAuthServer, UNSIGNED } from './oauth_server_config.ts';
@@ -9,6 +10,7 @@ import type { MechanismConfig } from './sasl_config.ts';
 import { isPlaceholder, looksLikeVariable } from './slips.ts';
 import { checkStrimziOptions } from './strimzi_oauth.ts';
 import { hasLostCharacters } from './value.ts';
+import type { ConfigValues } from './values.ts';
 
 /** Reports what is wrong with the configs of a mechanism on a listener that is bound to `host`. */
 export function checkServerMechanism(
@@ -67,6 +69,23 @@ export function checkJavaOptionFiles(
     );
   }
   return refused;
+}
+
+/** Warns of a URL of keys that applies to no listener with OAUTHBEARER. */
+export function warnOfUnusedIssuer(values: ConfigValues, { listeners }: NodeConfig, findings: ConfigFindings): void {
+  for (const { key, text, origin } of values.all()) {
+    if (!text || withoutListener(key.name) !== JWKS_URL) continue;
+    const listener = readListenerKey(key.name)?.listener;
+    const logins = listeners.flatMap(({ name, sasl }) =>
+      listener === undefined || listener === name.toLowerCase() ? (sasl ?? []) : [],
+    );
+    // The key of a listener that is unknown or lacks SASL gets another warning.
+    if (listener !== undefined && logins.length === 0) continue;
+    if (logins.some(({ mechanisms }) => mechanisms.some(({ name }) => name === 'OAUTHBEARER'))) continue;
+    findings.warnings.push(
+      `${key.name} (${origin.place}) has no effect without OAUTHBEARER in the sasl.enabled.mechanisms of a SASL listener`,
+    );
+  }
 }
 
 /** Returns what is wrong with the configs of a login. */

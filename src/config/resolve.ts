@@ -9,7 +9,7 @@ import { findNodeKey, NODE_KEYS } from './keys.ts';
 import { STORED_KEYS } from './keys/replication.ts';
 import { findBrokerKey, isLoginKey, isTlsOrLoginKey, readListenerKey, type ListenerKey } from './listener_keys.ts';
 import { checkLockOut } from './lock_out.ts';
-import { checkJavaOptionFiles } from './mechanism_checks.ts';
+import { checkJavaOptionFiles, warnOfUnusedIssuer } from './mechanism_checks.ts';
 import { configSuggestion, limitedNameSearch, type NameSearch } from './nearest.ts';
 import type { NodeConfig } from './node_config.ts';
 import { isSecretUrl } from './oauth_endpoint.ts';
@@ -124,6 +124,7 @@ export function resolveConfig(sources: ConfigSources): ResolvedConfig {
   }
   warnOfPrefixes(values, listenerSettings, node, findings);
   if (node !== null) warnOfUnusedLogins(listenerSettings, node, findings);
+  if (node !== null) warnOfUnusedIssuer(values, node, findings);
   for (const entry of written.values()) {
     const key = findBrokerKey(entry.name);
     // The value of an unknown key may be a password.

@@ -170,3 +170,11 @@ test('a variable that stops the start is not said to be ignored', () => {
   assert.match(warningsWith('OAUTHBEARER'), /ignored: KAFKA_HEAP_OPTS$/m);
   assert.match(warningsWith('SCRAM-SHA-256'), /ignored: KAFKA_HEAP_OPTS, KAFKA_OPTS$/m);
 });
+
+test('a URL of keys causes a warning if no listener that it applies to offers OAUTHBEARER', () => {
+  for (const prefix of ['', 'listener.name.outer.', 'listener.name.outer.oauthbearer.']) {
+    const lines = [prefix + KEYS, ISSUER, AUDIENCE];
+    assert.match(findings('SCRAM-SHA-256', '127.0.0.1', ...lines).warnings, /jwks.* has no effect.* OAUTHBEARER/);
+    assert.equal(findings('OAUTHBEARER', '127.0.0.1', ...lines).warnings, '');
+  }
+});
