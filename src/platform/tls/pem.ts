@@ -9,8 +9,9 @@ export function readPem(written: string): Store {
   // Files that lack their last line break get joined without one.
   const separated = written.replace(/(-----END [A-Z0-9 ]+-----),?/g, '$1\n');
   // An environment variable often has a backslash and an n in place of each line break.
-  const lines = separated.split(/(?:\\r)?\\n|[\r\n]/);
-  const text = lines.map((line) => (isCommentedOut(line) ? line.replace(BEGIN, '') : line)).join('\n');
+  const text = separated
+    .replace(/(?:\\r)?\\n/g, '\n')
+    .replace(LINE_WITH_BEGIN, (line) => (isCommentedOut(line) ? line.replace(BEGIN, '') : line));
   const blocks = [...text.matchAll(/-----BEGIN ([A-Z0-9 ]+)-----((?:(?!-----BEGIN )[^])*?)-----END \1-----/g)];
   if (blocks.length < text.split(BEGIN).length - 1) throw new StoreError('it is cut off');
   const labelled = (ending: string): typeof blocks => blocks.filter(([, label]) => label!.endsWith(ending));
@@ -104,6 +105,7 @@ function privateKeyOf(key: string, password: string | null): KeyObject {
 }
 
 const BEGIN = '-----BEGIN ';
+const LINE_WITH_BEGIN = /(?<![^\r\n])[^\r\n]*?-----BEGIN [^\r\n]*/g;
 const PKCS8_LABEL = /^(?:ENCRYPTED )?PRIVATE KEY$/;
 const REJECTED_PURPOSES = 0xa0;
 /** serverAuth, clientAuth and anyExtendedKeyUsage */

@@ -246,3 +246,10 @@ test('a store of countless empty parts is refused without much memory or time', 
   assert.match(readTrusted({ path: fileWith(t, parts), type: 'PKCS12', password: null }) as string, /damaged/);
   assert.match(readTrusted({ pemCertificates: '-----BEGIN CERTIFICATE-----\n'.repeat(200_000) }) as string, /cut off/);
 });
+
+test('the lines of PEM are not split into a list, which takes 500 MB for the largest file', (t) => {
+  const split = t.mock.method(String.prototype, 'split');
+  const problem = readTrusted({ pemCertificates: `-----BEGIN A-----${'\n'.repeat(100_000)}` });
+  assert.match(problem as string, /cut off/);
+  assert.ok(split.mock.calls.every(({ result }) => result!.length < 100));
+});
