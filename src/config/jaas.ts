@@ -54,9 +54,12 @@ interface Token {
   readonly at: number;
 }
 
-/** Space or a comment, a text in double or single quotes, a word, or any other character. */
+/**
+ * Space or a comment, a text in double or single quotes, a word, or any other character. Each repetition of a group takes
+ * stack, so only escapes repeat one, and their number has a limit.
+ */
 const TOKEN =
-  /\s+|\/\/[^\r\n]*|\/\*[^]*?\*\/|"((?:[^"\\\n]|\\.)*)"|'((?:[^'\\\n]|\\.)*)'|([\w$*.\-\u00a0-\uffff]+)|([^])/g;
+  /\s+|\/\/[^\r\n]*|\/\*[^]*?\*\/|"([^"\\\n]*(?:\\.[^"\\\n]*){0,500000})"|'([^'\\\n]*(?:\\.[^'\\\n]*){0,500000})'|([\w$*.\-\u00a0-\uffff]+)|([^])/g;
 const ESCAPES: Readonly<Record<string, string>> = { a: '\x07', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' };
 const CONTROL_FLAG = /^(?:required|requisite|sufficient|optional)$/i;
 const ONE_SEMICOLON = 'only the last option of a module ends with a semicolon';

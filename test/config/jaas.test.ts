@@ -95,3 +95,10 @@ test('a # in a value of one line gets advice that works there', () => {
   assert.match(requirement, /between \/\* and \*\//);
   assert.ok(!(parseLoginModule('M required a="1" /* b="2" */ c="3";') instanceof InvalidValue));
 });
+
+test('a quoted text of 16 MB does not overflow the stack', () => {
+  for (const quote of ['"', "'"]) {
+    assert.ok(!(parseLoginModule(`M required a=${quote}${'x'.repeat(16e6)}${quote};`) instanceof InvalidValue));
+    assert.ok(parseLoginModule(`M required a=${quote}${'\\x'.repeat(8e6)}`) instanceof InvalidValue);
+  }
+});
