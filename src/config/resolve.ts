@@ -225,6 +225,10 @@ function readFile(file: { readonly path: string; readonly text: string }, findin
   }
   for (const { name, line, text, isContinuation } of read.rawLines) {
     warnOfLostEscape(name, text, `the line ${file.path}:${line}`, findings);
+    if (/(?<!\\)(?:\\\\)*\\[ \t]+$/.test(text)) {
+      const effect = 'so its value does not go on in the next line; remove the space';
+      findings.warnings.push(`the line ${file.path}:${line} has a space behind its last backslash, ${effect}`);
+    }
     const mistake = isContinuation ? continuationMistake(name, text.trim()) : null;
     if (mistake !== null) {
       findings.warnings.push(`the line ${file.path}:${line} is a part of the value above it, ${mistake}`);

@@ -102,3 +102,11 @@ test('a quoted text of 16 MB does not overflow the stack', () => {
     assert.ok(parseLoginModule(`M required a=${quote}${'\\x'.repeat(8e6)}`) instanceof InvalidValue);
   }
 });
+
+test('a space behind a backslash that should continue a value is named', () => {
+  const warningsOf = (end: string): string =>
+    resolveFile(`sasl.jaas.config=M required ${end}\n  a="hush";`).warnings.join('\n');
+  for (const end of ['\\ ', '\\\t\r'])
+    assert.match(warningsOf(end), /line server.properties:1 has a space behind its last backslash/);
+  for (const end of ['\\', '\\\\ ']) assert.doesNotMatch(warningsOf(end), /space behind/);
+});
