@@ -1,22 +1,44 @@
 /**
  * Returns the candidate that is most similar to a misspelled name, or null if more than a third of the letters differ
  * in all of them. An insertion, a deletion, a replacement or a swap of two neighbours counts as one difference.
- * The name of a time never leads to that of a size, nor the other way round.
+ * The name of a time never leads to that of a size, nor the other way round. If no candidate is similar, a name of three or
+ * more words leads to the shortest one from which it has left out up to two words.
  */
 export function nearestName(written: string, candidates: Iterable<string>): string | null {
   const text = written.toLowerCase();
   const unfit = OF_TIME.test(text) ? OF_SIZE : OF_SIZE.test(text) ? OF_TIME : null;
   let best: string | null = null;
   let bestDistance = Math.max(1, Math.floor(text.length / 3)) + 1;
+  const words = text.split('.');
+  let longer: string | null = null;
   for (const candidate of candidates) {
-    if (Math.abs(candidate.length - text.length) >= bestDistance || unfit?.test(candidate)) continue;
+    if (unfit?.test(candidate)) continue;
+    if (candidate.length < (longer?.length ?? Infinity) && leavesOutWords(words, candidate)) longer = candidate;
+    if (Math.abs(candidate.length - text.length) >= bestDistance) continue;
     const distance = editDistance(text, candidate.toLowerCase());
-    if (distance < bestDistance) {
+    // Two units have few letters in common, so a time or a size needs only the similar whole.
+    if (distance < bestDistance && (unfit !== null || !hasOtherWords(words, candidate.toLowerCase(), distance))) {
       best = candidate;
       bestDistance = distance;
     }
   }
-  return best;
+  return best ?? longer;
+}
+
+function leavesOutWords(words: readonly string[], candidate: string): boolean {
+  if (words.length < 3) return false;
+  const all = candidate.split('.');
+  if (all.length > words.length + 2) return false;
+  return all.reduce((found, word) => found + (word === words[found] ? 1 : 0), 0) === words.length;
+}
+
+/** Whether more than half of the letters differ in the words between the common beginning and end of two names. */
+function hasOtherWords(words: readonly string[], candidate: string, distance: number): boolean {
+  const [own, other] = [[...words], candidate.split('.')];
+  while (own.length > 0 && own[0] === other[0]) for (const list of [own, other]) list.shift();
+  while (own.length > 0 && own.at(-1) === other.at(-1)) for (const list of [own, other]) list.pop();
+  const lengths = [own, other].map((list) => list.join('.').length);
+  return !lengths.includes(0) && distance > Math.ceil(Math.max(...lengths) / 2);
 }
 
 const OF_TIME = /\.(?:ms|(?:sec|second|minute|hour|day|week)s?)$/;

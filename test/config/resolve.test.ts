@@ -551,3 +551,16 @@ test('a backslash that a file of secrets takes out of a mapping rule is warned o
   equal(warnings.length, 1);
   match(warnings[0]!, /\/secrets:2 has \\s, which loses its backslash/);
 });
+
+test('a long common prefix does not make another key similar, and words that were left out are suggested', () => {
+  const meant = (name: string): string | undefined =>
+    /did you mean sasl\.oauthbearer\.(.*)\?/.exec(resolveFile(`sasl.oauthbearer.${name}=x`).warnings[0]!)?.[1];
+  deepEqual(['jwks.url', 'issuer', 'client.id', 'expected.audiences', 'method', 'principal.claim.name'].map(meant), [
+    'jwks.endpoint.url',
+    'expected.issuer',
+    'client.credentials.client.id',
+    'expected.audience',
+    undefined,
+    undefined,
+  ]);
+});
