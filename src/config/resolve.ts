@@ -79,6 +79,7 @@ export function resolveConfig(sources: ConfigSources): ResolvedConfig {
   const listenerSettings = new Map<string, StoredConfig>();
   const withoutEffect = new Set<string>();
   const search = limitedNameSearch();
+  const listenerNames = listenerNamesIn(written);
 
   for (const entry of written.values()) {
     const key = findNodeKey(entry.name);
@@ -89,14 +90,14 @@ export function resolveConfig(sources: ConfigSources): ResolvedConfig {
       const setting = readSetting(key, entry, findings);
       if (setting !== null) settings.set(key.name, setting);
       if (key.effect === null) withoutEffect.add(entry.name);
-    } else if (ofListener !== null && !isMistakeOfNoListener(ofListener, entry, written)) {
+    } else if (ofListener !== null && !isMistakeOfNoListener(ofListener, entry, listenerNames)) {
       const setting = readSetting({ ...ofListener.base, name: entry.name }, entry, findings);
       if (setting !== null) listenerSettings.set(ofListener.normalisedName, setting);
       if (!ofListener.hasEffect) withoutEffect.add(entry.name);
     } else if (pluginNames.test(entry.name)) {
       if (!entry.name.startsWith('config.providers.')) withoutEffect.add(entry.name);
     } else {
-      warnUnknown(entry, search, findings);
+      warnUnknown(entry, listenerNames, search, findings);
     }
   }
   if (withoutEffect.size > 0) {
@@ -298,17 +299,22 @@ function isHarmlessMistake(
 function isMistakeOfNoListener(
   { listener, base }: ListenerKey,
   { text }: ConfigEntry,
-  written: ReadonlyMap<string, ConfigEntry>,
+  listenerNames: readonly string[],
 ): boolean {
-  if (!listener.includes('.') || !(parseConfigValue(base, text) instanceof InvalidValue)) return false;
-  const names = ['listener.security.protocol.map', 'controller.listener.names'].flatMap(
+  return (
+    listener.includes('.') && parseConfigValue(base, text) instanceof InvalidValue && !listenerNames.includes(listener)
+  );
+}
+
+/** Returns the words that may name a listener, in lower case, before the configs are parsed. */
+function listenerNamesIn(written: ReadonlyMap<string, ConfigEntry>): string[] {
+  return ['listener.security.protocol.map', 'controller.listener.names'].flatMap(
     (key) =>
       written
         .get(key)
         ?.text.toLowerCase()
         .split(/[\s,:]+/) ?? [],
   );
-  return !names.includes(listener);
 }
 
 function defaultValue(key: ConfigKey): StoredConfig['value'] {
@@ -327,7 +333,12 @@ function readSetting(key: ConfigKey, entry: ConfigEntry, findings: Findings): St
   return null;
 }
 
-function warnUnknown(entry: ConfigEntry, search: NameSearch, findings: Findings): void {
+function warnUnknown(
+  entry: ConfigEntry,
+  listenerNames: readonly string[],
+  search: NameSearch,
+  findings: Findings,
+): void {
   const where = `${entry.name} (${entry.origin.place})`;
   if (removedNames.test(entry.name)) {
     findings.warnings.push(`${where} was removed in Apache Kafka 4 and is ignored`);
@@ -345,7 +356,7 @@ function warnUnknown(entry: ConfigEntry, search: NameSearch, findings: Findings)
     '';
   const names = NODE_KEYS.map((key) => key.name);
   const nearest = search(entry.name.slice(prefix.length), names);
-  const variable = officialVariable(entry.origin.place);
+  const variable = officialVariable(entry.origin.place, listenerNames);
   const advice =
     adviceForFileKey(entry.name, entry.origin.kind === 'environment' ? (variable ?? entry.origin.place) : null) ??
     (variable === null ? null : `set ${variable} instead`);
@@ -357,12 +368,15 @@ function warnUnknown(entry: ConfigEntry, search: NameSearch, findings: Findings)
  * Returns the name that Kafka's official image has for a variable of Bitnami's image, for the cluster id, or for a variable
  * whose underscores should not be dots. Returns null for other variables.
  */
-function officialVariable(variable: string): string | null {
+function officialVariable(variable: string, listenerNames: readonly string[]): string | null {
   if (/^KAFKA_(?:KRAFT_|CFG_)?CLUSTER_ID$/.test(variable)) return 'CLUSTER_ID';
-  const official = variable
-    .replace(/^KAFKA_CFG_/, 'KAFKA_')
-    .replace(/_SCRAM_SHA_(?=\d)/, '_SCRAM___SHA___')
-    .replace(/(?<=^KAFKA_LISTENER_NAME_SASL)_(?=SSL_|PLAINTEXT_)/, '__');
+  let official = variable.replace(/^KAFKA_CFG_/, 'KAFKA_').replace(/_SCRAM_SHA_(?=\d)/, '_SCRAM___SHA___');
+  // The longest name comes first, because another one can be its beginning.
+  for (const name of [...listenerNames, 'SASL_SSL', 'SASL_PLAINTEXT'].toSorted((a, b) => b.length - a.length)) {
+    const prefix = `KAFKA_LISTENER_NAME_${name.toUpperCase().replaceAll('-', '_')}_`;
+    const spelled = name.toUpperCase().replaceAll('_', '__').replaceAll('-', '___');
+    if (official.startsWith(prefix)) official = `KAFKA_LISTENER_NAME_${spelled}_${official.slice(prefix.length)}`;
+  }
   return official === variable ? null : official;
 }
 
@@ -408,7 +422,7 @@ function warnOfPrefixes(
     const names = /^(?:sasl|ssl)\./.test(base.name) ? [...own, ...ofOthers] : own;
     const isForHttps = listener === HTTP_LISTENER.toLowerCase() && base.name.startsWith('ssl.');
     if (!hasEffect || (isForHttps && isHttps)) continue;
-    const variable = officialVariable(setting.origin.place);
+    const variable = officialVariable(setting.origin.place, [...own, ...ofOthers]);
     const isListener = (wanted: string): boolean => names.some((name) => name.toLowerCase() === wanted);
     if (isListener(listener)) {
       warnOfSpelling(setting, findings);

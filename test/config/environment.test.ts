@@ -85,3 +85,19 @@ test('the warning about KAFKA_CLUSTER_ID names the variable that sets the id', (
   const { warnings } = resolveFile('', { environment: { KAFKA_CLUSTER_ID: 'x' } });
   match(warnings.join('\n'), /\(KAFKA_CLUSTER_ID\) .* is ignored; set CLUSTER_ID instead/);
 });
+
+test('the advice for the variable of a listener spells the underscores and dashes of its name', () => {
+  for (const [name, spelled] of [
+    ['MY_NET', 'MY__NET'],
+    ['MY-NET', 'MY___NET'],
+  ]) {
+    const file = `listeners=${name}://127.0.0.1:1\nlistener.security.protocol.map=${name}:PLAINTEXT,CONTROLLER:PLAINTEXT\ninter.broker.listener.name=${name}`;
+    for (const [key, meant] of [
+      ['MAX_CONNECTIONS', 'MAX_CONNECTIONS'],
+      ['SSL_TRUSTSTORE_FILENAME', 'SSL_TRUSTSTORE_LOCATION'],
+    ]) {
+      const { warnings } = resolveFile(file, { environment: { [`KAFKA_LISTENER_NAME_MY_NET_${key}`]: '1' } });
+      match(warnings.join(), new RegExp(`set KAFKA_LISTENER_NAME_${spelled}_${meant} `));
+    }
+  }
+});
