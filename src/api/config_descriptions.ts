@@ -116,7 +116,7 @@ export class ConfigDescriptions {
     const [strongest] = synonyms;
     return {
       ...plain(key, strongest === undefined ? key.default : strongest.value),
-      isSensitive: isSensitive(key) || this.#written.get(key.name) === null || strongest?.value === null,
+      isSensitive: key.isSensitive || this.#written.get(key.name) === null || strongest?.value === null,
       readOnly: key.updateMode === 'read-only',
       configSource: strongest?.source ?? configSource.builtIn,
       synonyms,
@@ -128,7 +128,7 @@ export class ConfigDescriptions {
     return [...this.#dynamic.cluster].map(([name, text]) => {
       const key = findBrokerKey(name);
       if (key === null) return unknownConfig(name, configSource.clusterDefault);
-      const isHidden = isSensitive(key) || isSecretUrl(name, text);
+      const isHidden = key.isSensitive || isSecretUrl(name, text);
       const value = isHidden ? null : configValueText(key, text);
       return {
         ...plain(key, value),
@@ -190,7 +190,7 @@ export class ConfigDescriptions {
     const sources: Synonym[] = [];
     const add = (key: ConfigKey, text: string | null | undefined, source: number): void => {
       if (text === undefined) return;
-      const isHidden = text === null || isSensitive(key) || isSecretUrl(key.name, text);
+      const isHidden = text === null || key.isSensitive || isSecretUrl(key.name, text);
       sources.push({ name: key.name, value: isHidden ? null : configValueText(key, text), source });
     };
     for (const key of keys) add(key, this.#dynamic.node.get(key.name), configSource.broker);
@@ -206,9 +206,9 @@ export class ConfigDescriptions {
 function plain(key: ConfigKey, value: string | null): DescribedConfig {
   return {
     name: key.name,
-    value: isSensitive(key) ? null : value,
+    value: key.isSensitive ? null : value,
     readOnly: false,
-    isSensitive: isSensitive(key),
+    isSensitive: key.isSensitive,
     configSource: configSource.builtIn,
     synonyms: [],
     configType: TYPES[key.type],
@@ -231,11 +231,6 @@ function unknownConfig(name: string, source: number): DescribedConfig {
     configType: 0,
     documentation: null,
   };
-}
-
-/** Kafka hides `super.users` too. It would tell a reader of configs whose password is worth guessing. */
-function isSensitive(key: ConfigKey): boolean {
-  return key.type === 'PASSWORD' || key.name === 'super.users';
 }
 
 const NODE_ID = 'node.id';

@@ -37,6 +37,8 @@ export interface ConfigKey {
   readonly synonyms: readonly string[];
   /** True for keys that are not meant for users. Kafka lists them only if they are set. */
   readonly internal: boolean;
+  /** Whether clients never get the value. True for every password. */
+  readonly isSensitive: boolean;
   /** Description of what the key does in Millrace. Null if it has no effect. */
   readonly effect: string | null;
 }
@@ -56,6 +58,7 @@ export type TopicRow =
 export interface RareColumns {
   readonly synonyms?: readonly string[];
   readonly internal?: boolean;
+  readonly isSensitive?: boolean;
 }
 
 export const ANY: Allowed = {

@@ -96,6 +96,7 @@ function nodeKey(row: BrokerRow, effect: string | null): ConfigKey {
     updateMode: row[5],
     synonyms: rare.synonyms ?? [row[0]],
     internal: rare.internal ?? false,
+    isSensitive: rare.isSensitive ?? row[1] === 'PASSWORD',
     effect,
   };
 }
@@ -111,6 +112,7 @@ function topicKey(row: TopicRow, effect: string | null): ConfigKey {
     updateMode: 'cluster-wide',
     synonyms: row[5],
     internal: rare.internal ?? false,
+    isSensitive: rare.isSensitive ?? row[1] === 'PASSWORD',
     effect,
   };
 }

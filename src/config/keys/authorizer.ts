@@ -6,7 +6,8 @@ import { ANY, type BrokerRow } from '../config_key.ts';
  */
 export const AUTHORIZER_KEYS = [
   ['allow.everyone.if.no.acl.found', 'BOOLEAN', 'false', ANY, 'HIGH', 'read-only', { internal: true }],
-  ['super.users', 'STRING', '', ANY, 'HIGH', 'read-only', { internal: true }],
+  // Kafka hides this key too. It would tell a reader of configs whose password is worth guessing.
+  ['super.users', 'STRING', '', ANY, 'HIGH', 'read-only', { internal: true, isSensitive: true }],
 ] as const satisfies readonly BrokerRow[];
 
 export const AUTHORIZER_EFFECTS: Readonly<Record<(typeof AUTHORIZER_KEYS)[number][0], string>> = {
