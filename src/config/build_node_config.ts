@@ -313,7 +313,7 @@ function readStorage(values: ConfigValues, findings: Findings): StorageConfig {
       snapshotIntervalMsMax: values.number('metadata.log.max.snapshot.interval.ms'),
       // These records only show that an idle quorum can still commit. By default, each controller would sync twice a
       // second for them.
-      idleMsMax: values.isWritten('metadata.max.idle.interval.ms') ? values.number('metadata.max.idle.interval.ms') : 0,
+      idleMsMax: values.numberIfWritten('metadata.max.idle.interval.ms') ?? 0,
       retentionBytesMax: values.number('metadata.max.retention.bytes'),
       retentionMsMax: values.number('metadata.max.retention.ms'),
       fileDeleteDelayMs: values.number('internal.metadata.delete.delay.millis'),
@@ -377,12 +377,10 @@ function readTransactions(values: ConfigValues, machine: MachineFacts, shards: n
   const sixteenth = Math.floor(machine.memoryBytes / 16 / shards / MIB) * MIB;
   const bytesMax =
     values.numberOrNull('millrace.transactions.bytes.max') ?? Math.min(128 * MIB, Math.max(16 * MIB, sixteenth));
-  const ifWritten = (name: 'transaction.state.log.replication.factor' | 'transaction.state.log.min.isr') =>
-    values.isWritten(name) ? values.number(name) : null;
   return {
     topicPartitions: values.number('transaction.state.log.num.partitions'),
-    topicReplicationFactor: ifWritten('transaction.state.log.replication.factor'),
-    topicMinInsyncReplicas: ifWritten('transaction.state.log.min.isr'),
+    topicReplicationFactor: values.numberIfWritten('transaction.state.log.replication.factor'),
+    topicMinInsyncReplicas: values.numberIfWritten('transaction.state.log.min.isr'),
     topicSegmentBytes: values.number('transaction.state.log.segment.bytes'),
     timeoutMsMax: values.number('transaction.max.timeout.ms'),
     idExpirationMs: values.number('transactional.id.expiration.ms'),
@@ -417,15 +415,13 @@ function checkTopicDefaults(values: ConfigValues, findings: Findings): void {
 }
 
 function readTopicDefaults(values: ConfigValues): TopicDefaults {
-  const ifWritten = (name: 'num.partitions' | 'default.replication.factor'): number =>
-    values.isWritten(name) ? values.number(name) : -1;
   return {
     partitions: values.number('num.partitions'),
     replicationFactor: values.number('default.replication.factor'),
     autoCreate: values.boolean('auto.create.topics.enable'),
     onFirstUse: {
-      numPartitions: ifWritten('num.partitions'),
-      replicationFactor: ifWritten('default.replication.factor'),
+      numPartitions: values.numberIfWritten('num.partitions') ?? -1,
+      replicationFactor: values.numberIfWritten('default.replication.factor') ?? -1,
     },
     deletable: values.boolean('delete.topic.enable'),
     config: topicConfigOfNode(values),

@@ -23,13 +23,11 @@ export interface ShareConfig {
 }
 
 export function readShares(values: ConfigValues): ShareConfig {
-  const ifWritten = (name: `share.coordinator.state.topic.${'replication.factor' | 'min.isr'}`): number | null =>
-    values.isWritten(name) ? values.number(name) : null;
   const bytesMax = values.number('millrace.shares.bytes.max');
   return {
     topicPartitions: values.number('share.coordinator.state.topic.num.partitions'),
-    topicReplicationFactor: ifWritten('share.coordinator.state.topic.replication.factor'),
-    topicMinInsyncReplicas: ifWritten('share.coordinator.state.topic.min.isr'),
+    topicReplicationFactor: values.numberIfWritten('share.coordinator.state.topic.replication.factor'),
+    topicMinInsyncReplicas: values.numberIfWritten('share.coordinator.state.topic.min.isr'),
     topicSegmentBytes: values.number('share.coordinator.state.topic.segment.bytes'),
     updatesPerSnapshot: values.number('share.coordinator.snapshot.update.records.per.snapshot'),
     pruneIntervalMs: values.number('share.coordinator.state.topic.prune.interval.ms'),

@@ -54,6 +54,11 @@ export class ConfigValues {
     return value;
   }
 
+  /** Returns null instead of the default. */
+  numberIfWritten(name: NumberKey): number | null {
+    return this.isWritten(name) ? this.number(name) : null;
+  }
+
   boolean(name: BooleanKey): boolean {
     const { value } = this.setting(name);
     assert(typeof value === 'boolean', 'the key is a boolean with a default');
