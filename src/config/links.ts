@@ -36,7 +36,7 @@ export function readLinks(
 
   // Controllers of Apache Kafka never connect to brokers, so a start file that works there can lack the means to.
   const problems = findings.errors.splice(errorsBefore);
-  const isNamed = values.isWritten('inter.broker.listener.name') || values.isWritten('security.inter.broker.protocol');
+  const isNamed = namesBrokerListener(values);
   const instead = `this controller uses the settings of ${controllerListener} to connect to brokers, because those of ${interBrokerListener} are faulty`;
   if (isNamed) findings.warnings.push(...problems.map((problem) => `${instead}: ${problem}`));
   return {
@@ -44,6 +44,11 @@ export function readLinks(
     toBrokers: problems.length > 0 ? { ...toControllers, listener: interBrokerListener } : toBrokers,
     lendsToBrokers: !isNamed,
   };
+}
+
+/** Whether a config chooses the listener between brokers. */
+export function namesBrokerListener(values: ConfigValues): boolean {
+  return values.isWritten('inter.broker.listener.name') || values.isWritten('security.inter.broker.protocol');
 }
 
 /**

@@ -1,4 +1,5 @@
 /** Advice for a listener that `listener.security.protocol.map` lacks. People paste it, so it must not open a secured node. */
+import { namesBrokerListener } from './links.ts';
 import { SECURITY_PROTOCOLS, type SecurityProtocol } from './node_config.ts';
 import { prefixOf, type NodeSasl } from './node_sasl.ts';
 import { DEFAULT_ORIGIN } from './origin.ts';
@@ -19,8 +20,7 @@ export function advisedMapping(node: MappedNode, name: string): string {
   const { values, own, protocols, interBrokerListener } = node;
   const key = 'listener.security.protocol.map';
   const controllers = values.list('controller.listener.names').map((controller) => controller.toUpperCase());
-  const isNamed = values.isWritten('inter.broker.listener.name') || values.isWritten('security.inter.broker.protocol');
-  const used = new Set([...own, ...controllers, ...(isNamed ? [interBrokerListener] : [])]);
+  const used = new Set([...own, ...controllers, ...(namesBrokerListener(values) ? [interBrokerListener] : [])]);
   const isWritten = values.isWritten(key);
   const kept = new Map(protocols);
   // Controllers have PLAINTEXT by default. A node with a listener of that name may already run so, and must still reach them.
