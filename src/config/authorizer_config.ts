@@ -65,7 +65,7 @@ function remarkOnSuperUser(user: string): string | null {
   if (/,\s*User:/.test(user)) return 'has a comma between two users, which makes them one name; use a semicolon';
   if (/^[^=]*\*/.test(user)) return 'has a *, which is no wildcard here; name each user';
   if (user.startsWith('User:User:')) return 'has a second User:, which counts as a part of the name; leave it out';
-  const mistake = subjectMistake(user) ?? realmMistake(user) ?? (/^User:cn=/.test(user) ? LOWER_CASE : null);
+  const mistake = subjectMistake(user) ?? realmMistake(user) ?? (user.startsWith('User:cn=') ? LOWER_CASE : null);
   return mistake === null ? null : `has a principal that ${mistake}`;
 }
 

@@ -106,7 +106,8 @@ test('a quoted text of 16 MB does not overflow the stack', () => {
 test('a space behind a backslash that should continue a value is named', () => {
   const warningsOf = (end: string): string =>
     resolveFile(`sasl.jaas.config=M required ${end}\n  a="hush";`).warnings.join('\n');
-  for (const end of ['\\ ', '\\\t\r'])
+  for (const end of ['\\ ', '\\\t\r']) {
     assert.match(warningsOf(end), /line server.properties:1 has a space behind its last backslash/);
+  }
   for (const end of ['\\', '\\\\ ']) assert.doesNotMatch(warningsOf(end), /space behind/);
 });

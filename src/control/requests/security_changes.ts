@@ -107,8 +107,8 @@ export class SecurityChanges {
     const { authorizer } = this.#config;
     for (const acl of created) {
       const why = authorizer && whyIneffective(authorizer, acl);
-      if (why !== null)
-        return this.#ports.log.warn('a new ACL has no effect', { principal: shortened(acl.principal), why });
+      if (why === null) continue;
+      return this.#ports.log.warn('a new ACL has no effect', { principal: shortened(acl.principal), why });
     }
   }
 
