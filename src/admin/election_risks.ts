@@ -1,6 +1,8 @@
 /** What an unclean election may give up, as far as the sizes of the replicas show it. */
 import { bytesText } from '../base/figures.ts';
-import type { ReplicaSizes } from './log_dirs.ts';
+import { AdminError, orFailure } from './admin_error.ts';
+import type { ClusterClient } from './cluster_client.ts';
+import { replicaSizes, type ReplicaSizes } from './log_dirs.ts';
 import { partitionName, type PartitionState } from './partitions.ts';
 
 /** Returns a warning for each partition that may get an empty leader, or one with less than another living replica. */
@@ -27,6 +29,15 @@ export function electionRisks(
     if (largest.bytes > 0 || silent.length === 0) return [];
     return `${name}: the replicas that answered are empty, so the election can give up all records on broker ${silent.join(' and ')}`;
   });
+}
+
+/** Returns the sizes that the brokers tell. An election is urgent, so it does not depend on these answers. */
+export async function sizesIfKnown(
+  cluster: ClusterClient,
+  partitions: readonly PartitionState[],
+): Promise<Pick<ReplicaSizes, 'bytesOf'>> {
+  const sizes = await orFailure(replicaSizes(cluster, partitions));
+  return sizes instanceof AdminError ? { bytesOf: () => null } : sizes;
 }
 
 const NO_SIZES =

@@ -1,6 +1,6 @@
 import * as v from 'valibot';
 
-import { index } from './common.ts';
+import { figure, index } from './common.ts';
 import { replicationFactor, seenTopic, topicName, topicPartition } from './topics.ts';
 
 const ids = v.array(v.number());
@@ -79,6 +79,18 @@ export const partitionOutcomes = v.object({
   partitions: v.array(v.object({ ...topicPartition.entries, error: v.nullable(v.string()) })),
 });
 export type PartitionOutcomes = v.InferOutput<typeof partitionOutcomes>;
+
+/** The result of `POST /elections`. Only the dry run of an unclean election has `sizes` and `warnings`. */
+export const electionOutcomes = v.object({
+  partitions: v.array(
+    v.object({
+      ...partitionOutcomes.entries.partitions.item.entries,
+      sizes: v.optional(v.array(v.object({ nodeId: v.number(), sizeBytes: figure }))),
+    }),
+  ),
+  warnings: v.optional(v.array(v.string())),
+});
+export type ElectionOutcomes = v.InferOutput<typeof electionOutcomes>;
 
 /** The result of `DELETE /reassignments`. The warnings say which throttles may be left. */
 export const cancelledMoves = v.object({ ...partitionOutcomes.entries, warnings: v.array(v.string()) });

@@ -1,9 +1,9 @@
 import type { Command } from 'commander';
-import { AdminError, beforeChange, orFailure } from '../../admin/admin_error.ts';
+import { beforeChange, orFailure } from '../../admin/admin_error.ts';
 import type { ClusterClient } from '../../admin/cluster_client.ts';
-import { electionRisks } from '../../admin/election_risks.ts';
+import { electionRisks, sizesIfKnown } from '../../admin/election_risks.ts';
 import { electLeaders, planElection } from '../../admin/elections.ts';
-import { replicaSizes, type ReplicaSizes } from '../../admin/log_dirs.ts';
+import type { ReplicaSizes } from '../../admin/log_dirs.ts';
 import {
   checkSameTopics,
   existingTopics,
@@ -37,7 +37,7 @@ export function addElect(noun: Command, context: CommandContext): void {
 
 export async function elect(
   cluster: ClusterClient,
-  { confirm }: Pick<Session, 'confirm'>,
+  { confirm, output }: Pick<Session, 'confirm' | 'output'>,
   election: Election,
 ): Promise<Report> {
   const partitions = await beforeChange(planElection(cluster, election), 'Alter on the cluster');
@@ -52,25 +52,15 @@ export async function elect(
   if (isChange && election.type === 'unclean') {
     const topics = partitions.map(({ topic }) => topic);
     const seen = await existingTopics(cluster, topics);
-    await confirm(
-      'Records that the new leaders lack will be lost for good. Elect them?',
-      text + risks.map(warningText).join(''),
-    );
+    // With `--yes` too, because nothing else records what the election has given up.
+    output.complain(text + risks.map(warningText).join(''));
+    await confirm('Records that the new leaders lack will be lost for good. Elect them?');
     await checkSameTopics(cluster, seen);
   }
   const facts = await electLeaders(cluster, partitions, election);
   const warnings = [...errorsOf(facts.partitions), ...(election.dryRun ? risks : [])];
   if (isPartial) warnings.push('the election covers only the topics that you may describe');
   return { ...(isChange ? outcomesReport('Elected a leader for', facts) : { text, facts }), warnings };
-}
-
-/** An election is urgent, so it does not depend on these answers. */
-async function sizesIfKnown(
-  cluster: ClusterClient,
-  partitions: readonly PartitionState[],
-): Promise<Pick<ReplicaSizes, 'bytesOf'>> {
-  const sizes = await orFailure(replicaSizes(cluster, partitions));
-  return sizes instanceof AdminError ? { bytesOf: () => null } : sizes;
 }
 
 function sizeColumn({ bytesOf }: Pick<ReplicaSizes, 'bytesOf'>): Column<PartitionState> {

@@ -537,6 +537,19 @@ describe('the console of a cluster', { skip }, () => {
     await ui.visit('transactions?tab=hanging', 'has left out 1 topic: salaries', 'The search is incomplete');
   });
 
+  test('the effect of an unclean election has the sizes of the replicas, and its risks', async () => {
+    const partitions = [{ topic: 'orders', partition: 0, error: null, sizes: [{ nodeId: 1, sizeBytes: 0 }] }];
+    const json = { partitions, warnings: ['orders-0: the replicas that answered are empty'] };
+    await ui.page.route('**/elections', (route) => route.fulfill({ json }), { times: 1 });
+    await ui.visit('cluster');
+    await ui.press('Elect leaders');
+    await ui.fill({ 'New leader': ['unclean'] });
+    await ui.press('Show the effect');
+    await ui.see('1: 0 B');
+    await ui.see('the replicas that answered are empty');
+    await ui.press('Close');
+  });
+
   test('long names leave the lag in view on a small laptop', async () => {
     const id = 'com.example.payments.settlement.events.v1.production';
     const figures = { members: 0, topicCount: 1, lagRecords: 77, lagSeconds: 1, trend: [] };

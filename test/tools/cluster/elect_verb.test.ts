@@ -1,9 +1,11 @@
-import { deepEqual, equal, rejects } from 'node:assert/strict';
+import { deepEqual, equal, match, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ClusterClient } from '../../../src/admin/cluster_client.ts';
 import { ErrorCode } from '../../../src/protocol/errors.ts';
 import { electLeadersRequest } from '../../../src/protocol/schema/43_elect_leaders.ts';
 import { elect } from '../../../src/tools/cluster/elect_verb.ts';
+
+const output = { say() {}, complain() {} };
 
 test('an unclean election spares a topic that is created again while the command waits for its answer', async () => {
   let topicId = 'first';
@@ -18,7 +20,7 @@ test('an unclean election spares a topic that is created again while the command
     },
   } as unknown as ClusterClient;
   const electWith = (laterId: string) =>
-    elect(cluster, { confirm: () => Promise.resolve(void (topicId = laterId)) }, { type: 'unclean' });
+    elect(cluster, { output, confirm: () => Promise.resolve(void (topicId = laterId)) }, { type: 'unclean' });
 
   await rejects(electWith('second'), /topic t was deleted and created again/);
   equal(elections, 0);
@@ -35,11 +37,29 @@ test('an election in all topics warns if ACLs may hide some', async () => {
       }),
       askAny: () => ({ errorCode: 0, resources: [], replicaElectionResults: [] }),
     } as unknown as ClusterClient;
-    return (await elect(cluster, { confirm: () => Promise.resolve() }, { type: 'preferred', topic })).warnings;
+    return (await elect(cluster, { output, confirm: () => Promise.resolve() }, { type: 'preferred', topic })).warnings;
   };
 
   const denied = ErrorCode.TOPIC_AUTHORIZATION_FAILED;
   deepEqual(await warningsOf(denied), ['the election covers only the topics that you may describe']);
   deepEqual(await warningsOf(denied, 't'), []);
   deepEqual(await warningsOf(ErrorCode.NONE), []);
+});
+
+test('an unclean election shows its sizes and risks even if it does not ask', async () => {
+  const partitions = [{ partitionIndex: 0, leaderId: -1, replicaNodes: [1], isrNodes: [] }];
+  const cluster = {
+    metadata: () => ({ topics: [{ name: 't', errorCode: 0, partitions }] }),
+    askAny: ({ request }: { request: unknown }) =>
+      request === electLeadersRequest
+        ? { errorCode: 0, replicaElectionResults: [] }
+        : { errorCode: ErrorCode.SECURITY_DISABLED, brokers: [] },
+  } as unknown as ClusterClient;
+  let shown = '';
+  const session = {
+    output: { ...output, complain: (text: string) => void (shown += text) },
+    confirm: () => Promise.resolve(),
+  };
+  await elect(cluster, session, { type: 'unclean', topic: 't' });
+  match(shown, /sizes\nt-0 .* 1: -\nwarning: .* an empty one may win/i);
 });

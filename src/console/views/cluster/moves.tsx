@@ -2,6 +2,7 @@
 import type { ComponentChildren as Children, VNode } from 'preact';
 
 import type {
+  ElectionOutcomes,
   CancelledMoves,
   MoveGoal,
   MovePlan,
@@ -161,20 +162,27 @@ const PLAN_COLUMNS: Column<MovePlan['partitions'][number]>[] = [
 export function ElectLeaders({ topic, topicId }: Partial<SeenTopic>): VNode {
   const [{ type }, bind] = useForm({ type: 'preferred' });
   const unclean = type === 'unclean';
-  const elect = (dryRun: boolean): Promise<PartitionOutcomes> =>
+  const elect = (dryRun: boolean): Promise<ElectionOutcomes> =>
     send('POST', '/elections', { topic, topicId, type, dryRun });
-  const show = ({ partitions }: PartitionOutcomes): VNode => (
-    <Excerpt
-      label="elections"
-      rows={partitions.toSorted((a, b) => Number(a.error !== null) - Number(b.error !== null))}
-      columns={[
-        PARTITION,
-        {
-          title: 'Effect',
-          cell: ({ error }) => <Name of={error?.replace(/^\S+: /, 'none: ') ?? 'gets a new leader'} />,
-        },
-      ]}
-    />
+  const show = ({ partitions, warnings = [] }: ElectionOutcomes): VNode => (
+    <>
+      <Excerpt
+        label="elections"
+        rows={partitions.toSorted((a, b) => Number(a.error !== null) - Number(b.error !== null))}
+        columns={[
+          PARTITION,
+          ...(unclean ? [SIZES] : []),
+          {
+            title: 'Effect',
+            cell: ({ error }) => <Name of={error?.replace(/^\S+: /, 'none: ') ?? 'gets a new leader'} />,
+          },
+        ]}
+      />
+      <Warnings of={warnings.slice(0, RISKS_MAX)} />
+      <Warnings
+        of={warnings.length > RISKS_MAX ? ['further partitions have such risks; the command lists them all'] : []}
+      />
+    </>
   );
   async function run(shown: PartitionOutcomes): Promise<void> {
     // The route chooses its partitions anew, and more may have lost their leader while the dialog was open.
@@ -207,6 +215,12 @@ export function ElectLeaders({ topic, topicId }: Partial<SeenTopic>): VNode {
     </Change>
   );
 }
+
+const RISKS_MAX = 10;
+const SIZES: Column<ElectionOutcomes['partitions'][number]> = {
+  title: 'Size on each broker',
+  cell: ({ sizes = [] }) => sizes.map(({ nodeId, sizeBytes }) => `${nodeId}: ${bytes(sizeBytes)}`).join(', '),
+};
 
 function electedIn({ partitions }: PartitionOutcomes): Set<string> {
   return new Set(

@@ -1,5 +1,6 @@
 import * as v from 'valibot';
 
+import { electionRisks, sizesIfKnown } from '../../../admin/election_risks.ts';
 import { electLeaders, planElection } from '../../../admin/elections.ts';
 import { planMoves, startMoves } from '../../../admin/moves/plans.ts';
 import { cancelMoves, listReassignments, ongoingMoves } from '../../../admin/moves/reassignments.ts';
@@ -10,6 +11,7 @@ import {
   assignment,
   cancelledMoves,
   election,
+  electionOutcomes,
   moveGoal,
   movePlan,
   partitionChoice,
@@ -74,11 +76,20 @@ export const reassignmentRoutes: readonly ApiRoute[] = [
     path: '/elections',
     summary: 'Elect preferred leaders, or unclean ones that may lack records',
     input: election,
-    output: partitionOutcomes,
+    output: electionOutcomes,
     changesNothing: isDryRun,
     async respond({ user, input }) {
       using cluster = user.cluster.fork();
-      return await electLeaders(cluster, await planElection(cluster, input), input);
+      const planned = await planElection(cluster, input);
+      const outcomes = await electLeaders(cluster, planned, input);
+      if (input.type !== 'unclean' || !input.dryRun) return outcomes;
+      const known = await sizesIfKnown(cluster, planned);
+      // A dry run has one outcome for each planned partition, in the same order.
+      const partitions = outcomes.partitions.map((one, at) => ({
+        ...one,
+        sizes: planned[at]!.replicas.map((nodeId) => ({ nodeId, sizeBytes: known.bytesOf(one, nodeId) })),
+      }));
+      return { partitions, warnings: electionRisks(planned, known) };
     },
   }),
 ];
