@@ -19,11 +19,13 @@ import {
   existingTopics,
   mayHideTopics,
   partitionName,
+  partitionsText,
   type TopicMetadata,
 } from './partitions.ts';
 import { parseTrail, type EpochEnd } from './read_position.ts';
 import type { GroupOffsets } from './shapes/groups.ts';
 import type { TopicPartition } from './shapes/topics.ts';
+import { hintsFrom } from './witnesses.ts';
 
 export interface CommittedOffset extends TopicPartition {
   /** As the client has sent it, so it can be negative. See `isPosition`. */
@@ -114,6 +116,33 @@ async function offsetsOfGroup(cluster: ClusterClient, coordinator: number, id: s
 /** Whether `committedOffsets` may leave out topics. Ask this first, because the coordinator can hear of a new right in between. */
 export function mayHideOffsets(cluster: ClusterClient, id: string): Promise<boolean> {
   return atCoordinator(cluster, 'group', id, (nodeId) => mayHideTopics(cluster, nodeId));
+}
+
+/** Warns if an open transaction has committed offsets of a group in some of these partitions (KIP-447). */
+export function pendingWarnings(
+  cluster: ClusterClient,
+  id: string,
+  partitions: readonly TopicPartition[],
+): Promise<string[]> {
+  return hintsFrom(cluster, async (fork) => {
+    if (partitions.length === 0) return [];
+    const topics = byTopic(partitions, ({ partition }) => partition).map((one) => ({
+      name: one.name,
+      partitionIndexes: one.partitions,
+    }));
+    const body = { groups: [{ groupId: id, topics }], requireStable: true };
+    const { groups } = await fork.ask(await findCoordinator(fork, 'group', id), OFFSET_FETCH, body);
+    const pending = groups[0]!.topics.flatMap(({ topic, partitions: answers }) =>
+      answers
+        .filter(({ errorCode }) => errorCode === ErrorCode.UNSTABLE_OFFSET_COMMIT)
+        .map(({ partition }) => ({ topic, partition })),
+    );
+    if (pending.length === 0) return [];
+    return [
+      `group ${id} has pending offsets in ${partitionsText(pending)}, which are not shown; ` +
+        "'millrace transaction list --open' lists the transactions that have yet to end",
+    ];
+  });
 }
 
 /** Commits exactly these offsets for a group without members. It creates the group if necessary. */

@@ -1,6 +1,6 @@
 import { ErrorCode } from '../protocol/errors.ts';
 import { deleteGroupsRequest, deleteGroupsResponse } from '../protocol/schema/42_delete_groups.ts';
-import { accepted, AdminError, orFailure } from './admin_error.ts';
+import { accepted, AdminError } from './admin_error.ts';
 import { gatherFromBrokers } from './brokers.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { atCoordinator, changeAtCoordinator, missingCoordinators } from './coordinators.ts';
@@ -8,7 +8,7 @@ import { describeGroups, listGroupsAt, withoutMembers, type DescribedGroup } fro
 import { wholePage } from './lists.ts';
 import type { Page } from './shapes/common.ts';
 import type { ListedGroup } from './shapes/groups.ts';
-import { untilSilent } from './witnesses.ts';
+import { hintsFrom } from './witnesses.ts';
 
 /** Returns the groups that the user may see, in the order of their ids. */
 export async function listGroups(cluster: ClusterClient): Promise<Page<ListedGroup>> {
@@ -45,19 +45,14 @@ export async function existingGroup(cluster: ClusterClient, id: string): Promise
  *
  * @param configs the names of configs that were set. Those for another type of group get a warning too.
  */
-export async function groupWarnings(
-  cluster: ClusterClient,
-  id: string,
-  configs: readonly string[] = [],
-): Promise<string[]> {
-  // A hint is not worth the whole timeout of a broker that hangs.
-  using fork = cluster.fork();
-  const listed = await orFailure(Promise.race([listGroups(fork), untilSilent(fork)]));
-  if (listed === undefined || listed instanceof AdminError) return [];
-  const group = listed.items.find((one) => one.id === id);
-  if (group !== undefined) return typeWarnings(group, configs);
-  if (listed.missing.length > 0) return [];
-  return [`there is no group ${id} that you may describe; check the name, unless the group has yet to start`];
+export function groupWarnings(cluster: ClusterClient, id: string, configs: readonly string[] = []): Promise<string[]> {
+  return hintsFrom(cluster, async (fork) => {
+    const listed = await listGroups(fork);
+    const group = listed.items.find((one) => one.id === id);
+    if (group !== undefined) return typeWarnings(group, configs);
+    if (listed.missing.length > 0) return [];
+    return [`there is no group ${id} that you may describe; check the name, unless the group has yet to start`];
+  });
 }
 
 function typeWarnings({ id, type, protocolType }: ListedGroup, configs: readonly string[]): string[] {

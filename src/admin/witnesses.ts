@@ -129,6 +129,16 @@ export async function untilSilent(cluster: ClusterClient): Promise<void> {
   }
 }
 
+/** Returns the warnings that `find` comes up with, or none if it fails. A hint is not worth the whole timeout of a broker that hangs. */
+export async function hintsFrom(
+  cluster: ClusterClient,
+  find: (fork: ClusterClient) => Promise<string[]>,
+): Promise<string[]> {
+  using fork = cluster.fork();
+  const found = await orFailure(Promise.race([find(fork), untilSilent(fork)]));
+  return found === undefined || found instanceof AdminError ? [] : found;
+}
+
 const SAMPLE_TOPICS = 20;
 const ROUND_MS = 3000;
 const SILENCE_MS = 2000;

@@ -6,6 +6,7 @@ import {
   currentOffsets,
   deleteOffsets,
   mayHideOffsets,
+  pendingWarnings,
   setOffsets,
 } from '../../admin/group_offsets.ts';
 import { partitionsOfChoices, planReset } from '../../admin/group_reset.ts';
@@ -62,7 +63,8 @@ export function addReset(noun: Command, context: CommandContext): void {
       const request = { id, to: targetOf(options), topics: options.topic };
       const plan = await beforeChange(planReset(cluster, request), 'Read on the group and on the topics');
       const text = listing(plan.offsets, PLAN_COLUMNS, '');
-      const warnings = plan.members === 0 ? plan.warnings : [...plan.warnings, stillInUse(id).message];
+      const warnings = [...plan.warnings, ...(await pendingWarnings(cluster, id, plan.offsets))];
+      if (plan.members > 0) warnings.push(stillInUse(id).message);
       if (options.dryRun) return { text, facts: plan, warnings, note: 'Nothing was changed.\n' };
       if (plan.members > 0) throw stillInUse(id);
       const what = `${countText(plan.offsets.length, 'offset')} of group ${id}`;
@@ -108,7 +110,9 @@ export function addDelete(noun: Command, context: CommandContext): void {
           effect += `Group ${visibleText(id)} is a share group, whose offsets this command cannot show.\n`;
           continue;
         }
-        effect += `Group ${visibleText(id)} has ${countText((await committedOffsets(cluster, id)).length, 'offset')}.\n`;
+        const offsets = await committedOffsets(cluster, id);
+        effect += `Group ${visibleText(id)} has ${countText(offsets.length, 'offset')}.\n`;
+        effect += (await pendingWarnings(cluster, id, offsets)).map(warningText).join('');
       }
       if (isPartial) effect += 'Any offsets in topics that you may not describe are deleted too.\n';
       await session.confirm(`Delete ${countText(ids.length, 'group')} with all offsets?`, effect);
@@ -135,7 +139,8 @@ export async function deleteChosenOffsets(
     .map(({ topic, partition, committed }) => ({ topic, partition, committed: String(committed) }));
   if (offsets.length === 0) throw new AdminError('not-found', `group ${id} has no offsets in these partitions`);
   const what = `${countText(offsets.length, 'offset')} of group ${id}`;
-  await session.confirm(`Delete ${what}?`, listing(offsets, OFFSET_COLUMNS, ''));
+  const pending = await pendingWarnings(cluster, id, offsets);
+  await session.confirm(`Delete ${what}?`, listing(offsets, OFFSET_COLUMNS, '') + pending.map(warningText).join(''));
   await checkSameTopics(cluster, seen);
   await deleteOffsets(cluster, id, offsets);
   return { text: `Deleted ${visibleText(what)}.\n`, facts: { id, offsets } };

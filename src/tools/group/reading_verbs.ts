@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import { describeConfigs } from '../../admin/configs.ts';
+import { pendingWarnings } from '../../admin/group_offsets.ts';
 import { existingGroup, listGroups, groupWarnings } from '../../admin/groups.ts';
 import { GroupSurvey } from '../../admin/lag/group_survey.ts';
 import { stateWarnings } from '../../admin/member_words.ts';
@@ -35,7 +36,13 @@ export function addDescribe(noun: Command, context: CommandContext): void {
     withCluster(options, context, async (cluster) => {
       const group = (await new GroupSurvey(cluster, 'complete').describeNamed([id])).items[0]!;
       const { warnings, exitCode } = partial(group.missing);
-      return { text: groupText(group), facts: group, warnings: [...warnings, ...stateWarnings(group)], exitCode };
+      const pending = await pendingWarnings(cluster, id, group.partitions);
+      return {
+        text: groupText(group),
+        facts: group,
+        warnings: [...warnings, ...stateWarnings(group), ...pending],
+        exitCode,
+      };
     }),
   );
 }

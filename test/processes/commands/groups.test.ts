@@ -210,6 +210,20 @@ describe('groups and transactions', { timeout: 2 * hangLimitMs }, () => {
     deepEqual([partitions[0]!.endOffset, lagRecords, lagSeconds], [2, 0, 0]);
   });
 
+  test('the commands name the partitions with pending offsets', async () => {
+    await user.expect('group reset undecided -t orders --to-earliest -y');
+    const producer = await producerOf('undecided');
+    await producer.sendOffset(roles, 'undecided', 'orders', 4);
+    const warning = /warning: group undecided has pending offsets in orders-0,/;
+    await user.expect('group describe undecided', warning);
+    await user.expect('group reset undecided --to-latest --dry-run', warning);
+    for (const options of ['', ' -t orders']) await user.refuses(`group delete undecided${options}`, warning);
+    await producer.end(roles, false);
+    while ((await producer.state(roles)) !== 'CompleteAbort') await sleep(10);
+    doesNotMatch((await user.run('group describe undecided')).complained, /pending/);
+    await user.expect('group delete undecided -y');
+  });
+
   test('an offset of 2^63 - 1 is accepted, shown and reset', async () => {
     await commit('far', 'orders', 2n ** 63n - 1n);
     equal(await offsetsOf('far'), skipOnKafka ? '9223372036854775807' : '9007199254740991');
