@@ -16,14 +16,22 @@ export async function listGroups(cluster: ClusterClient): Promise<Page<ListedGro
   return wholePage(answers.flat(), ({ id }) => id, await missingCoordinators(cluster, 'group', missing));
 }
 
-/** Returns a group with its members, or null if it does not exist. */
-export function findGroup(cluster: ClusterClient, id: string): Promise<DescribedGroup | null> {
+/**
+ * Returns a group with its members, or null if it does not exist.
+ *
+ * @param needsMembers whether to reject if a broker withholds the members, because the user may not describe one of their topics
+ */
+export function findGroup(
+  cluster: ClusterClient,
+  id: string,
+  { needsMembers = true } = {},
+): Promise<DescribedGroup | null> {
   return atCoordinator(cluster, 'group', id, async (nodeId) => {
     const { groups, errors } = await describeGroups(cluster, nodeId, [id]);
     // A streams group keeps its topology after its last member, so a broker withholds even an empty one.
     if (errors.get(id)?.errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) {
       const listed = (await listGroupsAt(cluster, nodeId)).find((group) => group.id === id);
-      if (listed?.state === 'Empty') return withoutMembers(listed);
+      if (listed !== undefined && (listed.state === 'Empty' || !needsMembers)) return withoutMembers(listed);
     }
     if (errors.has(id)) throw errors.get(id)!;
     return groups[0] ?? null;
@@ -31,8 +39,12 @@ export function findGroup(cluster: ClusterClient, id: string): Promise<Described
 }
 
 /** Returns a group with its members, or rejects. */
-export async function existingGroup(cluster: ClusterClient, id: string): Promise<DescribedGroup> {
-  const group = await findGroup(cluster, id);
+export async function existingGroup(
+  cluster: ClusterClient,
+  id: string,
+  { needsMembers = true } = {},
+): Promise<DescribedGroup> {
+  const group = await findGroup(cluster, id, { needsMembers });
   if (group !== null) return group;
   const message =
     id === '' ? 'the name of the group is empty, and no group has that name' : `group ${id} does not exist`;

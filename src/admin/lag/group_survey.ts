@@ -54,11 +54,12 @@ export class GroupSurvey {
     });
   }
 
-  /** Describes a few groups. Rejects unless all exist and may be described. */
-  async describeNamed(ids: readonly string[]): Promise<Page<GroupDetail>> {
+  /** Describes a few groups. Rejects unless all exist and may be described. `findGroup` explains `needsMembers`. */
+  async describeNamed(ids: readonly string[], { needsMembers = true } = {}): Promise<Page<GroupDetail>> {
     const groups: Unmeasured[] = [];
     for (const id of new Set(ids)) {
-      groups.push(unmeasured(await existingGroup(this.#cluster, id), await committedOffsets(this.#cluster, id)));
+      const group = await existingGroup(this.#cluster, id, { needsMembers });
+      groups.push(unmeasured(group, await committedOffsets(this.#cluster, id)));
     }
     return this.#measure(groups, []);
   }

@@ -43,8 +43,10 @@ export function addLag(noun: Command, context: CommandContext): void {
       if (options.topic !== undefined) await existingTopics(cluster, [options.topic]);
       const survey = new GroupSurvey(cluster, 'complete');
       const isNamed = ids.length > 0;
+      // Without --topic, the lag of a group with a hidden topic would seem lower than it is.
+      const needs = { needsMembers: options.topic === undefined };
       const look = async (): Promise<Report> =>
-        reportOf(await (isNamed ? survey.describeNamed(ids) : allGroups(cluster, survey)), isNamed, options);
+        reportOf(await (isNamed ? survey.describeNamed(ids, needs) : allGroups(cluster, survey)), isNamed, options);
       return options.watch ? watch(session, look, options.interval) : look();
     }),
   );

@@ -1,4 +1,4 @@
-import { deepEqual } from 'node:assert/strict';
+import { deepEqual, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import { ClusterClient } from '../../../src/admin/cluster_client.ts';
 import { GroupSurvey } from '../../../src/admin/lag/group_survey.ts';
@@ -58,5 +58,31 @@ test('a leader that does not tell where its log was cut is named as missing', as
   deepEqual(
     missing.map(({ nodeId }) => nodeId),
     [2],
+  );
+});
+
+test('a named group with a hidden topic has its other offsets, unless its members are needed', async () => {
+  const responses: Record<string, object> = {
+    ListGroupsRequest: { errorCode: 0, groups: [{ groupId: 'g', groupState: 'Stable', groupType: 'consumer' }] },
+    OffsetFetchRequest: {
+      groups: [{ groupId: 'g', errorCode: 0, topics: [{ topic: 't', partitions: [{ partition: 0, committed: 5n }] }] }],
+    },
+  };
+  const withheld = { groups: [{ groupId: 'g', errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, members: [] }] };
+  const parts = {
+    options: { clock: createClock(), kernels: {} },
+    versionsOf: () => ({ lists: () => true }),
+    metadata: () => ({ topics: [] }),
+    learn() {},
+    retrying: (work: () => unknown) => work(),
+    askAny: () => ({ coordinators: [{ errorCode: 0, nodeId: 1 }] }),
+    ask: (_: number, { request }: { request: Message }) => Promise.resolve(responses[request.name] ?? withheld),
+  };
+  const survey = new GroupSurvey(Object.setPrototypeOf(parts, ClusterClient.prototype) as ClusterClient, 'bounded');
+  await rejects(survey.describeNamed(['g']), { kind: 'denied' });
+  const { items } = await survey.describeNamed(['g'], { needsMembers: false });
+  deepEqual(
+    items[0]!.partitions.map(({ committed }) => committed),
+    ['5'],
   );
 });
