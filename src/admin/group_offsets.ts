@@ -9,6 +9,7 @@ import type { ClusterClient } from './cluster_client.ts';
 import { atCoordinator, changeAtCoordinator, checkOnlyCoordinator, findCoordinator } from './coordinators.ts';
 import { checkGroupId, stillInUse } from './groups.ts';
 import { checkUncut, epochsBefore } from './offset_epochs.ts';
+import { listOffsets } from './offsets.ts';
 import {
   byTopic,
   checkAgreesOnIds,
@@ -178,6 +179,18 @@ export async function setOffsets(cluster: ClusterClient, { id, offsets }: GroupO
     });
   });
   return { id, offsets };
+}
+
+/** Warns of offsets that their logs have not reached. Brokers accept any offset. */
+export function outOfRangeWarnings(cluster: ClusterClient, { offsets }: GroupOffsets): Promise<string[]> {
+  return hintsFrom(cluster, async (fork) => {
+    const { offsets: ends } = await listOffsets(fork, offsets, 'latest');
+    const beyond = offsets.filter(({ offset }, at) => offset > (ends[at]!.offset ?? Infinity));
+    if (beyond.length === 0) return [];
+    return [
+      `the offset is beyond the end in ${partitionsText(beyond)}, so consumers follow auto.offset.reset there, or skip the records up to it`,
+    ];
+  });
 }
 
 /** Deletes the offsets of a group in partitions whose topics it no longer reads. */

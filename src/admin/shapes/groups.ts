@@ -138,6 +138,9 @@ export const resetPlan = v.object({
 });
 export type ResetPlan = v.InferOutput<typeof resetPlan>;
 
-/** The input and output of `PUT /group/offsets`. The `offsets` of a `ResetPlan` fit. */
+/** The input of `PUT /group/offsets`. The `offsets` of a `ResetPlan` fit. */
 export const groupOffsets = v.object({ id: v.string(), offsets: v.pipe(v.array(newOffset), v.nonEmpty()) });
 export type GroupOffsets = v.InferOutput<typeof groupOffsets>;
+
+/** The output of `PUT /group/offsets`. */
+export const changedOffsets = v.object({ ...groupOffsets.entries, warnings: v.array(v.string()) });

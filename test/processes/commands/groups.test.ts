@@ -362,6 +362,13 @@ describe('groups and transactions', { timeout: 2 * hangLimitMs }, () => {
     doesNotMatch(await user.expect('group list'), /odd/);
   });
 
+  test('the route warns of an offset beyond the end', { skip: skipOnKafka }, async () => {
+    const offsets = [6, 3].map((offset, partition) => ({ topic: 'orders', partition, offset }));
+    const { warnings } = await api.ask<{ warnings: string[] }>('PUT', '/group/offsets', { id: 'ahead', offsets });
+    match(warnings.join(), /beyond the end in orders-1,/);
+    await user.expect('group delete ahead -y');
+  });
+
   test('a plan is applied as it was shown', { skip: skipOnKafka }, async () => {
     await produce('growing', 0, 1);
     const { id, offsets } = await api.ask<ResetPlan>('POST', '/group/reset-plan', {

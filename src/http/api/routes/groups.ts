@@ -2,12 +2,13 @@ import * as v from 'valibot';
 
 import { alterConfigs } from '../../../admin/config_changes.ts';
 import { describeConfigs } from '../../../admin/configs.ts';
-import { setOffsets } from '../../../admin/group_offsets.ts';
+import { outOfRangeWarnings, setOffsets } from '../../../admin/group_offsets.ts';
 import { planReset } from '../../../admin/group_reset.ts';
 import { deleteGroup, groupWarnings } from '../../../admin/groups.ts';
 import { GroupSurvey } from '../../../admin/lag/group_survey.ts';
 import { changedConfigs, configChange } from '../../../admin/shapes/configs.ts';
 import {
+  changedOffsets,
   groupConfigs,
   groupDetail,
   groupId,
@@ -69,7 +70,10 @@ export const groupRoutes: readonly ApiRoute[] = [
     path: '/group/offsets',
     summary: 'Commit offsets, such as those of a plan, for a group that has no members',
     input: groupOffsets,
-    output: groupOffsets,
-    respond: ({ input, user }) => setOffsets(user.cluster, input),
+    output: changedOffsets,
+    async respond({ input, user: { cluster } }) {
+      const changed = await setOffsets(cluster, input);
+      return { ...changed, warnings: await outOfRangeWarnings(cluster, changed) };
+    },
   }),
 ];
