@@ -12,6 +12,7 @@ import {
 import { accepted, AdminError, rejectionOf } from './admin_error.ts';
 import { fencedNodes, registeredBroker } from './brokers.ts';
 import type { ClusterClient } from './cluster_client.ts';
+import { groupPhrase } from './member_words.ts';
 import { checkedName, type PartitionState } from './partitions.ts';
 import type { MissingNode } from './shapes/common.ts';
 import type { ConfigChange, ConfigEntry } from './shapes/configs.ts';
@@ -154,7 +155,7 @@ export function configList(configs: Readonly<Record<string, string>>): { name: s
 
 export function ownerText(owner: ConfigOwner): string {
   if ('topic' in owner) return `topic ${owner.topic}`;
-  if ('group' in owner) return `group ${owner.group}`;
+  if ('group' in owner) return groupPhrase(owner.group);
   return owner.nodeId === null ? 'all brokers' : `broker ${owner.nodeId}`;
 }
 

@@ -25,7 +25,7 @@ export async function findCoordinator(
 ): Promise<number> {
   withinLimit(key, `the id of the ${kind}`);
   const response = await cluster.askAny(FIND_COORDINATOR, requestFor(kind, key));
-  const found = accepted(response.coordinators[0] ?? response, `${kind} ${key}`, needed);
+  const found = accepted(response.coordinators[0] ?? response, `${kind} ${key || '""'}`, needed);
   cluster.learn(found.nodeId, found);
   return found.nodeId;
 }

@@ -16,6 +16,7 @@ import {
 import { consumerProtocolAssignment } from '../protocol/schema/consumer_protocol.ts';
 import { accepted, rejectionOf, type AdminError, type Rejectable } from './admin_error.ts';
 import type { ClusterClient } from './cluster_client.ts';
+import { groupPhrase } from './member_words.ts';
 import type { GroupDetail, GroupMember, ListedGroup, Subtopology, TopicPartitions } from './shapes/groups.ts';
 import { partitionsOfTasks, sourceSizes, streamsPartOf, subtopologiesOf } from './streams_tasks.ts';
 
@@ -41,7 +42,7 @@ export async function describeGroups(
       if (errorCode === ErrorCode.UNSUPPORTED_VERSION) turnedOff.add(type);
       if (OF_ANOTHER_TYPE.has(errorCode) || (errorCode === ErrorCode.NONE && state === 'Dead')) continue;
       unknown.delete(id);
-      if (errorCode !== ErrorCode.NONE) errors.set(id, rejectionOf(answer, `group ${id}`));
+      if (errorCode !== ErrorCode.NONE) errors.set(id, rejectionOf(answer, groupPhrase(id)));
       else groups.push(groupOf(answer, type, coordinator));
     }
   }

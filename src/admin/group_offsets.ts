@@ -8,6 +8,7 @@ import { accepted, AdminError, rejectionOf } from './admin_error.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { atCoordinator, changeAtCoordinator, checkOnlyCoordinator, findCoordinator } from './coordinators.ts';
 import { checkGroupId, stillInUse } from './groups.ts';
+import { groupPhrase } from './member_words.ts';
 import { checkUncut, epochsBefore } from './offset_epochs.ts';
 import { listOffsets } from './offsets.ts';
 import {
@@ -58,7 +59,7 @@ export async function fetchOffsets(
       })),
     );
     const isAnswered = errorCode === ErrorCode.NONE || errorCode === ErrorCode.GROUP_ID_NOT_FOUND;
-    found.set(groupId, isAnswered ? offsets : rejectionOf({ errorCode }, `group ${groupId}`));
+    found.set(groupId, isAnswered ? offsets : rejectionOf({ errorCode }, groupPhrase(groupId)));
   }
   return found;
 }
@@ -103,7 +104,7 @@ export async function agreedOffsets(
       groups: [{ groupId: id, topics: [] }],
       requireStable: true,
     });
-    if (groups[0]!.errorCode !== ErrorCode.GROUP_ID_NOT_FOUND) accepted(groups[0]!, `group ${id}`);
+    if (groups[0]!.errorCode !== ErrorCode.GROUP_ID_NOT_FOUND) accepted(groups[0]!, groupPhrase(id));
   }
   return offsetsOfGroup(cluster, nodeId, id);
 }
@@ -202,7 +203,7 @@ export function deleteOffsets(
   const topics = byTopic(partitions, ({ partition }) => ({ partitionIndex: partition }));
   return changeAtCoordinator(cluster, 'group', id, async (nodeId) => {
     const response = await cluster.ask(nodeId, OFFSET_DELETE, { groupId: id, topics });
-    checkPartitions(id, accepted(response, `group ${id}`, 'Delete'));
+    checkPartitions(id, accepted(response, groupPhrase(id), 'Delete'));
   });
 }
 
@@ -218,7 +219,7 @@ function checkPartitions(
   if (first.errorCode === ErrorCode.UNKNOWN_MEMBER_ID) throw stillInUse(id);
   // An error is slow to create, and there can be many thousands of partitions.
   for (const errorCode of new Set(failed.map((one) => one.errorCode))) {
-    const doubt = rejectionOf({ errorCode }, `group ${id}`);
+    const doubt = rejectionOf({ errorCode }, groupPhrase(id));
     if (doubt.kind === 'unavailable') throw doubt;
   }
   const changed = `${results.length - failed.length} of ${results.length} offsets of group ${id} were changed`;

@@ -3,6 +3,7 @@ import { agreedTopics } from './agreed_topics.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { agreedOffsets, currentOffsets, mayHideOffsets, type CommittedOffset } from './group_offsets.ts';
 import { checkGroupId, findGroup } from './groups.ts';
+import { groupPhrase } from './member_words.ts';
 import { findCuts, plannedEpochs } from './offset_epochs.ts';
 import { offsetsAt } from './offsets.ts';
 import { chosenOf, comparePartitions, partitionName, partitionsText, type TopicMetadata } from './partitions.ts';
@@ -33,7 +34,7 @@ async function planOnce(cluster: ClusterClient, { id, to, topics }: ResetRequest
   if (partitions.length === 0) {
     const advice = isRelative ? '' : '; name the topics in which to set them';
     const where = isPartial ? ' in the topics that you may describe' : '';
-    throw new AdminError('not-found', `group ${sourceId} has no offsets${where}${advice}`);
+    throw new AdminError('not-found', `${groupPhrase(sourceId)} has no offsets${where}${advice}`);
   }
 
   // Fetch the offsets only now, so that the coordinator must know these topic ids. Those in `scope` may be of former topics.
@@ -57,7 +58,7 @@ async function planOnce(cluster: ClusterClient, { id, to, topics }: ResetRequest
       return { earliest: starts, latest: ends, time: atTime }[to.kind][at]!;
     }
     const committed = sourceOffsets!.get(name);
-    if (committed === undefined) throw new AdminError('not-found', `group ${sourceId} has no offset in ${name}`);
+    if (committed === undefined) throw new AdminError('not-found', `${groupPhrase(sourceId)} has no offset in ${name}`);
     return to.kind === 'shift' ? committed + BigInt(to.by) : committed;
   };
 
@@ -170,7 +171,7 @@ function scopeWarnings(
   const covered = new Set(planned.map(partitionName));
   const kept = own.filter((one) => !covered.has(partitionName(one)));
   if (to.kind === 'group' && kept.length > 0) {
-    return [`group ${to.id} has no offset in ${partitionsText(kept)}, so nothing changes there`];
+    return [`${groupPhrase(to.id)} has no offset in ${partitionsText(kept)}, so nothing changes there`];
   }
   const skipped = planned.filter(({ committed, offset, startOffset }) => committed === null && offset > startOffset);
   if (to.kind !== 'offset' || skipped.length === 0) return [];

@@ -6,6 +6,7 @@ import type { ClusterClient } from './cluster_client.ts';
 import { atCoordinator, changeAtCoordinator, missingCoordinators } from './coordinators.ts';
 import { describeGroups, listGroupsAt, withoutMembers, type DescribedGroup } from './group_members.ts';
 import { wholePage } from './lists.ts';
+import { groupPhrase } from './member_words.ts';
 import type { Page } from './shapes/common.ts';
 import type { ListedGroup } from './shapes/groups.ts';
 import { hintsFrom } from './witnesses.ts';
@@ -91,7 +92,7 @@ export async function deleteGroup(cluster: ClusterClient, id: string): Promise<{
     const result = (await cluster.ask(nodeId, DELETE_GROUPS, { groupsNames: [id] })).results[0]!;
     if (result.errorCode === ErrorCode.NON_EMPTY_GROUP) throw stillInUse(id);
     // An earlier attempt may have deleted the group.
-    if (result.errorCode !== ErrorCode.GROUP_ID_NOT_FOUND) accepted(result, `group ${id}`, 'Delete');
+    if (result.errorCode !== ErrorCode.GROUP_ID_NOT_FOUND) accepted(result, groupPhrase(id), 'Delete');
   });
   return { id };
 }

@@ -1,6 +1,11 @@
 /** What the commands and the console say about a group that the broker assigns, and about its members. */
 import type { GroupDetail, GroupMember, ListedGroup, Tasks, TopicPartitions } from './shapes/groups.ts';
 
+/** Names a group in a sentence. An empty id, which an unset variable yields, would leave only a gap. */
+export function groupPhrase(id: string): string {
+  return `group ${id === '' ? '""' : id}`;
+}
+
 /** Says how far the member is on its way to its target. One that stays `behind` may hold up those that are `waiting`. */
 export function progressOf(
   member: GroupMember,

@@ -11,6 +11,7 @@ import {
 } from '../../admin/group_offsets.ts';
 import { partitionsOfChoices, planReset } from '../../admin/group_reset.ts';
 import { deleteGroup, existingGroup, stillInUse, groupWarnings } from '../../admin/groups.ts';
+import { groupPhrase } from '../../admin/member_words.ts';
 import { checkSameTopics, existingTopics, partitionName } from '../../admin/partitions.ts';
 import type { ResetPlan, ResetRequest } from '../../admin/shapes/groups.ts';
 import { countText } from '../../base/figures.ts';
@@ -137,7 +138,7 @@ export async function deleteChosenOffsets(
   const offsets = (await beforeChange(currentOffsets(cluster, id), needed))
     .filter((one) => chosen.has(partitionName(one)))
     .map(({ topic, partition, committed }) => ({ topic, partition, committed: String(committed) }));
-  if (offsets.length === 0) throw new AdminError('not-found', `group ${id} has no offsets in these partitions`);
+  if (offsets.length === 0) throw new AdminError('not-found', `${groupPhrase(id)} has no offsets in these partitions`);
   const what = `${countText(offsets.length, 'offset')} of group ${id}`;
   const pending = await pendingWarnings(cluster, id, offsets);
   await session.confirm(`Delete ${what}?`, listing(offsets, OFFSET_COLUMNS, '') + pending.map(warningText).join(''));

@@ -177,6 +177,8 @@ describe('groups and transactions', { timeout: 2 * hangLimitMs }, () => {
     await user.refuses('group reset kept -y --to-latest -t orders:0,2', /has no partition 2/);
     await user.refuses('group reset kept -y --shift-by 1 -t orders', /has no offset in orders-1/);
     await user.refuses('group reset kept -y --to-group absent', /group absent has no offsets/);
+    await user.refuses('group configs ', /group "": /);
+    await user.refuses('group delete -y -t orders ', /group "" has no offsets/);
     await user.refuses('group delete kept absent -y', /group absent does not exist/);
     await user.refuses('group delete kept', /has 1 offset.*\n.*add --yes/);
     await user.refuses(`group describe ${'x'.repeat(40_000)}`, /may have 32767 at most/);
