@@ -1,11 +1,14 @@
 import * as v from 'valibot';
 
-/** An item of `GET /users`, and the output of `PUT /users`. */
+/** An item of `GET /users`. */
 export const scramUser = v.object({
   name: v.string(),
   credentials: v.array(v.object({ mechanism: v.string(), iterations: v.number() })),
 });
 export type ScramUser = v.InferOutput<typeof scramUser>;
+
+/** The output of `PUT /users`. */
+export const savedUser = v.object({ ...scramUser.entries, warnings: v.array(v.string()) });
 
 /** The input and output of `DELETE /users`. */
 export const userName = v.object({ name: v.string() });

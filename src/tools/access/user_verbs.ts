@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { beforeChange } from '../../admin/admin_error.ts';
 import type { ScramUser } from '../../admin/shapes/users.ts';
-import { reservedNameWarning } from '../../admin/user_words.ts';
+import { nameWarnings } from '../../admin/user_words.ts';
 import { deleteUser, existingUser, findUser, listUsers, setPassword, userExists } from '../../admin/users.ts';
 import { visibleText } from '../../base/visible_text.ts';
 import { passwordWarnings } from '../../config/slips.ts';
@@ -57,17 +57,6 @@ export function addUserVerbs(noun: Command, context: CommandContext): void {
       };
     }),
   );
-}
-
-function nameWarnings(name: string): string[] {
-  const reserved = reservedNameWarning(name);
-  if (reserved !== null) return [reserved];
-  const prefix = /^user:/i.exec(name)?.[0];
-  if (prefix === undefined) return name === name.trim() ? [] : [`the space in "${name}" counts as a part of the name`];
-  return [
-    `${prefix} is a part of the name, so this user logs in as "${name}" and is "User:${name}" in ACLs; ` +
-      `if you meant "${name.slice(prefix.length)}", delete the user and create it without ${prefix}`,
-  ];
 }
 
 function addPasswordOptions(verb: Command): Command {

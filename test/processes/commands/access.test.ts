@@ -309,7 +309,11 @@ describe('ACLs, users and quotas', { timeout: 2 * hangLimitMs }, () => {
     await logsIn(loginOf('root', 'word'));
     const root = api.as('root', 'word');
     const listed = (path: string) => async () => (await root.get<Page<unknown>>(`${path}?filter=eve`)).items;
-    const eve = await root.ask('PUT', '/users', { name: 'eve', password: 'hers' });
+    const save = (name: string) => root.ask<{ warnings: string[] }>('PUT', '/users', { name, password: 'hers' });
+    match((await save('ANONYMOUS')).warnings.join(), /also means clients without a login/);
+    await root.ask('DELETE', '/users?name=ANONYMOUS');
+    const { warnings: ofEve, ...eve } = await save('eve');
+    deepEqual(ofEve, []);
     await becomes(listed('/users'), [eve]);
     const acl: Acl = {
       principal: 'User:eve',

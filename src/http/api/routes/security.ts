@@ -5,7 +5,8 @@ import { changeQuota, entityText, listQuotas } from '../../../admin/quotas.ts';
 import { acl, aclList, createdAcls, newAcls } from '../../../admin/shapes/acls.ts';
 import { pageOf } from '../../../admin/shapes/common.ts';
 import { quota, quotaChange } from '../../../admin/shapes/quotas.ts';
-import { scramUser, userName, userPassword } from '../../../admin/shapes/users.ts';
+import { savedUser, scramUser, userName, userPassword } from '../../../admin/shapes/users.ts';
+import { nameWarnings } from '../../../admin/user_words.ts';
 import { deleteUser, listUsers, setPassword } from '../../../admin/users.ts';
 import { paged, pageQuery } from '../paging.ts';
 import { route, type ApiRoute } from '../route.ts';
@@ -52,8 +53,11 @@ export const securityRoutes: readonly ApiRoute[] = [
     path: '/users',
     summary: 'Create a user, or replace its password',
     input: userPassword,
-    output: scramUser,
-    respond: ({ input, user }) => setPassword(user.cluster, input.name, input.password, input),
+    output: savedUser,
+    async respond({ input, user }) {
+      const saved = await setPassword(user.cluster, input.name, input.password, input);
+      return { ...saved, warnings: input.mustExist ? [] : nameWarnings(input.name) };
+    },
   }),
   route({
     method: 'DELETE',
