@@ -296,6 +296,9 @@ describe('the console of a cluster', { skip }, () => {
     await ui.fill({ Name: 'shop' });
     await ui.finish('Save');
     await deleteRow('shop');
+    await ui.press('Delete', await ui.row('admin'));
+    await ui.see('You are logged in as this user');
+    await ui.press('Close');
 
     await ui.follow('ACLs');
     for (const confirm of [() => ui.finish('Create'), runCommand]) {

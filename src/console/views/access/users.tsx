@@ -5,11 +5,12 @@ import { reservedNameWarning } from '../../../admin/user_words.ts';
 import { Change } from '../../parts/change.tsx';
 import { Opens } from '../../parts/dialog.tsx';
 import { Field, useForm } from '../../parts/fields.tsx';
-import { Badge, Empty } from '../../parts/layout.tsx';
+import { Badge, Empty, Notice } from '../../parts/layout.tsx';
 import { type Column, List } from '../../parts/table.tsx';
 import { Name } from '../../parts/text.tsx';
 import { remove, send } from '../../state/api.ts';
 import { linkTo } from '../../state/place.ts';
+import { useSession } from '../../state/session.ts';
 
 export function Users(): VNode {
   return (
@@ -83,6 +84,7 @@ function nameHint(name: string): string {
 }
 
 function DeleteUser({ name }: { name: string }): VNode {
+  const isOwn = useSession().principal === `User:${name}`;
   return (
     <Change
       title={`Delete user ${name}`}
@@ -95,6 +97,9 @@ function DeleteUser({ name }: { name: string }): VNode {
       <p>
         The user can no longer log in with a password. Its ACLs, quotas, delegation tokens and open connections stay.
       </p>
+      {isOwn && (
+        <Notice tone="warn">You are logged in as this user. Without another login, you cannot undo this.</Notice>
+      )}
     </Change>
   );
 }
