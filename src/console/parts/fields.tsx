@@ -23,11 +23,12 @@ interface FieldProps extends Bound {
   readonly placeholder?: string;
   readonly required?: boolean;
   readonly min?: number;
-  readonly pattern?: string;
+  /** `form` completes the refusal "Type …" of a text that does not match. */
+  readonly pattern?: { readonly expression: string; readonly form: string };
   readonly autoComplete?: string;
 }
 
-export function Field({ label, hint, type = 'text', min, onValue, ...rest }: FieldProps): VNode {
+export function Field({ label, hint, type = 'text', min, pattern, onValue, ...rest }: FieldProps): VNode {
   const id = useId();
   const shared = {
     id,
@@ -35,8 +36,6 @@ export function Field({ label, hint, type = 'text', min, onValue, ...rest }: Fie
     autoComplete: type === 'password' ? 'new-password' : 'off',
     autoCapitalize: 'off' as const,
     spellcheck: false,
-    // A browser adds the title to its refusal of a text that does not match the pattern.
-    title: rest.pattern && (hint ?? rest.placeholder),
     'aria-describedby': hint && `${id}-hint`,
     onInput: (event: { currentTarget: { value: string } }) => onValue(event.currentTarget.value),
     ...rest,
@@ -46,7 +45,9 @@ export function Field({ label, hint, type = 'text', min, onValue, ...rest }: Fie
       <label for={id}>{label}</label>
       {type === 'lines' && <textarea rows={3} {...shared} />}
       {type === 'number' && <input {...numberProps(rest.value, min)} {...shared} />}
-      {(type === 'text' || type === 'password') && <input type={type as 'text'} {...shared} />}
+      {(type === 'text' || type === 'password') && (
+        <input type={type as 'text'} {...(pattern && patternProps(rest.value, pattern))} {...shared} />
+      )}
       {hint && <small id={`${id}-hint`}>{hint}</small>}
     </div>
   );
@@ -65,6 +66,12 @@ function numberProps(text: string, min = -Infinity) {
     inputMode: min < 0 ? ('text' as const) : ('numeric' as const),
     ref: (input: HTMLInputElement | null) => input?.setCustomValidity(isValid ? '' : refusal),
   };
+}
+
+/** Makes a field refuse a text that does not match. A browser's own refusal speaks only of "the requested format". */
+function patternProps(text: string, { expression, form }: NonNullable<FieldProps['pattern']>) {
+  const isValid = text === '' || new RegExp(`^(?:${expression})$`).test(text);
+  return { ref: (input: HTMLInputElement | null) => input?.setCustomValidity(isValid ? '' : `Type ${form}`) };
 }
 
 const SIGNED_DIGITS = /^\s*[+-]?\d+\s*$/;
@@ -122,7 +129,10 @@ export function momentIn(text: string): number {
 }
 
 /** The pattern of a field for a list of partitions. */
-export const PARTITION_LIST = ' *\\d+( *, *\\d+)* *';
+export const PARTITION_LIST = {
+  expression: ' *\\d+( *, *\\d+)* *',
+  form: 'numbers of partitions with commas between them, such as 0, 2',
+};
 
 export function PartitionsField(bound: Bound): VNode {
   return <Field label="Partitions" placeholder="All" hint="Such as 0, 2, 5" pattern={PARTITION_LIST} {...bound} />;

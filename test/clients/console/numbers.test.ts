@@ -85,6 +85,14 @@ describe('the numbers in the console', { skip }, () => {
     }
   });
 
+  test('a field with a pattern says what to type', async () => {
+    await ui.visit('groups');
+    await ui.press('Set offsets of a group');
+    await ui.fill({ Topic: 'orders' });
+    match(await refusalOf('Partitions', '0-2'), /^Type numbers of partitions with commas/);
+    equal(await refusalOf('Partitions', '0, 2'), '');
+  });
+
   test('a mistyped list of partitions in the address is refused', async () => {
     await ui.visit('topic?name=orders&partitions=0-2');
     const summary = ui.page.locator('.summary[role=status]');

@@ -97,7 +97,7 @@ function CreateAcl(): VNode {
       done="Created the ACL"
     >
       <div class="columns">
-        <Field label="Principal" hint="Such as User:alice" pattern=".+:.+" required {...bind('principal')} />
+        <Field label="Principal" hint="Such as User:alice" pattern={PRINCIPAL} required {...bind('principal')} />
         <Choice label="Permission" options={PERMISSIONS} {...bind('permission')} />
         <Choice label="Operation" options={OPERATIONS} {...bind('operation')} />
         <Choice label="Resource" options={RESOURCE_TYPES} {...bind('resourceType')} />
@@ -144,3 +144,5 @@ function optionsOf({
     host,
   };
 }
+
+const PRINCIPAL = { expression: '.+:.+', form: 'a principal with its type and a colon, such as User:alice' };

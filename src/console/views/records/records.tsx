@@ -145,7 +145,7 @@ function SearchForm({ chosen, onSubmit }: { chosen: Chosen; onSubmit: (form: Cho
 function bodyOf(chosen: Chosen, cursor?: string): object {
   const { query, syntax, within, order, partitions, offset, time } = chosen;
   // Values from the address have not passed their fields.
-  if (partitions && !new RegExp(`^${PARTITION_LIST}$`).test(partitions)) {
+  if (partitions && !new RegExp(`^${PARTITION_LIST.expression}$`).test(partitions)) {
     throw new Error(`the partitions "${partitions}" must be a list such as 0, 2`);
   }
   const choice = {

@@ -76,7 +76,8 @@ function compile({ query, syntax, ignoreCase }: Query): { size: number; finds: T
   const expression = ignoreCase ? `(?i)${query}` : query;
   const pattern = patterns.compile(expression);
   if (typeof pattern !== 'string') return pattern;
-  throw new AdminError('invalid', `RE2 cannot use this expression: ${pattern.replace(expression, () => query)}`);
+  const why = pattern.replace('error parsing regexp: ', '').replace(expression, () => query);
+  throw new AdminError('invalid', `RE2 cannot use this expression: ${why}; ${PATTERN_ADVICE}`);
 }
 
 /** The lower case of a sigma depends on whether it ends a word, which a part of that word cannot know. */
@@ -103,6 +104,7 @@ const asJson = (bytes: Uint8Array): string =>
 const asLatin1 = ({ buffer, byteOffset, length }: Uint8Array): string =>
   Buffer.from(buffer, byteOffset, length).toString('latin1');
 const NOT_JSON = 'some records are not valid JSON, so no path matches them; search them as text';
+const PATTERN_ADVICE = 'RE2 has no lookarounds or backreferences, and a search as text takes every character literally';
 const SCHEMA_PREFIX_BYTES = 5;
 const SKIMMED_BYTES = 16 * 1024;
 const RECORD_MS_MAX = 250;

@@ -45,7 +45,9 @@ test('a pattern has the same meaning in short and in long records', () => {
 
 test('an error quotes a pattern as it was typed', () => {
   for (const query of ['($&a', '(?i)(a']) {
-    const message = `RE2 cannot use this expression: error parsing regexp: missing closing ): \`${query}\``;
+    const message =
+      `RE2 cannot use this expression: missing closing ): \`${query}\`; ` +
+      'RE2 has no lookarounds or backreferences, and a search as text takes every character literally';
     for (const ignoreCase of [false, true]) throws(() => matcher(query, { syntax: 'regex', ignoreCase }), { message });
   }
 });
