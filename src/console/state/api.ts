@@ -109,6 +109,26 @@ async function request(path: string, options: RequestInit, doubt = ''): Promise<
   const advice = status === 401 || status === 403 ? '. If a proxy asks for a login, reload the page' : '';
   throw new ApiError(
     error?.kind ?? 'unavailable',
-    error?.message ?? `${location.host} responds with ${status}${status >= 500 ? doubt : advice}`,
+    (error && inPlainWords(error.message, options.body)) ??
+      `${location.host} responds with ${status}${status >= 500 ? doubt : advice}`,
   );
 }
+
+/** The API begins the refusal of an input with its path, such as `goal.replicationFactor`, which no form shows. */
+function inPlainWords(message: string, body: RequestInit['body']): string {
+  return message.replace(/^[\w.]+(?= must )/, (path) => {
+    const names = path.split('.').filter((name) => !/^\d+$/.test(name));
+    if (typeof body !== 'string' || !Object.hasOwn(JSON.parse(body) as object, names[0])) return path;
+    const name = names.at(-1)!;
+    return `the ${FIELD_WORDS[name] ?? name.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)}`;
+  });
+}
+
+/** For the fields whose names differ from their labels by more than the spelling. */
+const FIELD_WORDS: Readonly<Record<string, string>> = {
+  by: 'distance',
+  query: 'search',
+  fromOffset: 'offset',
+  fromTimeMs: 'time in milliseconds since 1970',
+  timeMs: 'time in milliseconds since 1970',
+};

@@ -100,6 +100,15 @@ describe('the numbers in the console', { skip }, () => {
     await ui.see('"0-2" must be a list');
   });
 
+  test('a refusal by the API names the field as the form does', async () => {
+    await ui.visit('topic?name=orders&offset=-1', 'The offset must be at least 0');
+    await ui.visit('topics');
+    await ui.press('Create topic');
+    await ui.fill({ Name: 'wide', 'Replication factor': '40000' });
+    await ui.press('Create');
+    await ui.see('The replication factor must be at most');
+  });
+
   test('a mistyped offset in the address is refused', async () => {
     await ui.visit('topic?name=orders&offset=1k', '"1k" must be a whole number');
   });
