@@ -40,7 +40,7 @@ export async function alterConfigs(
   // The request has only the name, so this check comes last.
   if ('topic' in owner) await checkTopicId(cluster, owner);
   await writeConfigs(cluster, owner, change);
-  if (before instanceof AdminError) return { set, unset, dryRun, warnings: [...dangers, ...ofBrokers] };
+  if (before instanceof AdminError) return { set, unset, kept: [], dryRun, warnings: [...dangers, ...ofBrokers] };
   const names = new Set(before.map(({ name }) => name));
   // Brokers list this default only while it is set.
   if ('nodeId' in owner) names.add(STORED_REPLICAS_KEY);
@@ -56,20 +56,19 @@ export async function alterConfigs(
   const listeners = isDefault ? null : before.find(({ name }) => name === 'listeners')?.value;
   if (listeners) warnings.push(...listenerWarnings(set, listeners));
   const inherited = before.filter((entry) => !isFromStoredReplicas(entry));
-  if (!isDefault) warnings.push(...unsetWarnings(owner, unset, inherited));
+  const kept = new Map(isDefault ? [] : keptValues(owner, unset, inherited));
   if (
     unset.includes(DEFAULT_REPLICAS_KEY) &&
     !unset.includes(STORED_REPLICAS_KEY) &&
     before.some(isFromStoredReplicas)
   ) {
-    warnings.push(
-      `${DEFAULT_REPLICAS_KEY} stays as it is, because it comes from ${STORED_REPLICAS_KEY}; change that instead`,
-    );
+    kept.set(DEFAULT_REPLICAS_KEY, `it comes from ${STORED_REPLICAS_KEY}; change that instead`);
   }
+  for (const [name, why] of kept) warnings.push(`${name} stays as it is, because ${why}`);
   if ('nodeId' in owner) {
     warnings.push(...prefixWarnings([...set, ...unset], before), ...clientAuthWarnings(change, before));
   }
-  return { set, unset, dryRun, warnings: [...dangers, ...warnings, ...ofBrokers] };
+  return { set, unset, kept: [...kept.keys()], dryRun, warnings: [...dangers, ...warnings, ...ofBrokers] };
 }
 
 /** Whether an entry shows the default number of replicas, which the cluster stores under another name. */
@@ -77,8 +76,15 @@ function isFromStoredReplicas({ name, source }: ConfigEntry): boolean {
   return name === DEFAULT_REPLICAS_KEY && (source === 'cluster' || source === 'broker');
 }
 
-/** Warns of inherited values. Brokers accept their removal and keep them, so a short retention would go on deleting records. */
-function unsetWarnings(owner: ConfigOwner, unset: readonly string[], present: readonly ConfigEntry[]): string[] {
+/**
+ * Returns the inherited values among `unset`, each with the reason why it stays. Brokers accept their removal and keep them, so
+ * a short retention would go on deleting records.
+ */
+function keptValues(
+  owner: ConfigOwner,
+  unset: readonly string[],
+  present: readonly ConfigEntry[],
+): [name: string, why: string][] {
   const origins: Partial<Record<ConfigEntry['source'], string>> = {
     static: "the broker's start file",
     cluster: 'the defaults of all brokers',
@@ -90,11 +96,11 @@ function unsetWarnings(owner: ConfigOwner, unset: readonly string[], present: re
       const { name, source } = entry;
       const isOfStart = 'nodeId' in owner && source === 'static';
       if (isOfStart && hasSecureOption(present) && isDecidedBySecure(withoutListener(name))) {
-        return `${name} stays as it is, because millrace.secure decides it`;
+        return [name, 'millrace.secure decides it'];
       }
       const advice =
         isOfStart && needsRestart(entry) ? 'change it there and restart the node' : 'set another value instead';
-      return `${name} stays as it is, because it comes from ${origins[source]}; ${advice}`;
+      return [name, `it comes from ${origins[source]}; ${advice}`];
     });
 }
 

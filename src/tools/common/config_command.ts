@@ -32,7 +32,8 @@ export async function changeConfigs(
   const facts = await alterConfigs(cluster, owner, { set: configsOf(set), unset, dryRun }, async (dangers) => {
     await session?.confirm('Change the configs anyway?', dangers.map(warningText).join(''));
   });
-  const names = visibleText(listOf([...facts.set, ...facts.unset]));
+  const changed = [...facts.set, ...facts.unset.filter((name) => !facts.kept.includes(name))];
+  const names = changed.length === 0 ? 'no config' : visibleText(listOf(changed));
   return {
     text: `${dryRun ? 'Would change' : 'Changed'} ${names} of ${visibleText(ownerText(owner))}.\n`,
     facts,
