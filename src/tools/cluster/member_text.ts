@@ -48,6 +48,7 @@ export function membersText(members: DescribeMembersResponse): string {
     ...(hasMembers ? [isMember(node) ? timeText(node.joinedMs) : 'no member'] : []),
     leftToDo(node, leaderId >= 0, isMember(node)),
   ]);
+  const advisesRemoval = nodes.some((node, at) => node.isBroker && rows[at]!.at(-1)!.includes(REMOVAL));
   const lines = [
     `Cluster ${clusterId} has ${nodes.length} ${nodes.length === 1 ? 'node' : 'nodes'}. ${leader}`,
     ...(hasMembers ? [`The node that was asked is ${ownState}. The topology has version ${topologyVersion}.`] : []),
@@ -56,6 +57,7 @@ export function membersText(members: DescribeMembersResponse): string {
       [['node', 'state', 'roles', 'address', ...(hasMembers ? ['joined'] : []), 'left to do'], ...rows],
       ['node'],
     ),
+    ...(advisesRemoval ? ['', REMOVAL_CONDITION] : []),
     ...ofQuorums,
   ];
   return `${lines.join('\n')}\n`;
@@ -73,7 +75,7 @@ function leftToDo({ nodeId, state, progress, liveness }: DescribedNode, isLed: b
   if (!isMember) return 'start it again';
   // Its process only had to stop.
   if (state === MemberState.LEFT) return '';
-  const removal = `remove it with 'millrace leave --node ${nodeId}'`;
+  const removal = `${REMOVAL} 'millrace leave --node ${nodeId}'`;
   if (state === MemberState.ACTIVE) return isLed ? `start it again, or ${removal}` : 'start it again';
   return state === MemberState.LOST && isLed ? `${progress}; ${removal}` : (progress ?? '');
 }
@@ -87,3 +89,7 @@ export function leaveNote(note: string | null, acceptsDataLoss: boolean): string
   if (note !== null) return `${visibleText(note)}\n`;
   return acceptsDataLoss ? 'Nothing is given up, because a node of an older Millrace has handled the request.\n' : '';
 }
+
+const REMOVAL = 'remove it with';
+const REMOVAL_CONDITION =
+  'If a topic has more replicas than brokers would remain, let a new broker join before you remove one.';
