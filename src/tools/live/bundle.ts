@@ -13,8 +13,17 @@ import type { Output } from '../common/output.ts';
 import { Progress } from '../common/progress.ts';
 import { PARTS } from './bundle_parts.ts';
 
-/** Gathers all parts at once. A part that fails is named in the archive, and keeps no other out of it. */
-export async function writeBundle(cluster: ClusterClient, output: Output, path?: string): Promise<Report> {
+/**
+ * Gathers all parts at once. A part that fails is named in the archive, and keeps no other out of it.
+ *
+ * @param version of this program. Brokers do not tell theirs.
+ */
+export async function writeBundle(
+  cluster: ClusterClient,
+  output: Output,
+  path?: string,
+  version?: string,
+): Promise<Report> {
   if (path === '' || path === '-') {
     throw new AdminError('invalid', 'the bundle goes into a file, not to standard output; name a new file, or none');
   }
@@ -42,6 +51,7 @@ export async function writeBundle(cluster: ClusterClient, output: Output, path?:
 
   const manifest = {
     time,
+    writtenBy: { version, node: process.versions.node, platform: process.platform, arch: process.arch },
     parts: [...contents.keys()].sort(),
     unsupported: unsupported.sort(),
     problems: problems.sort(),
@@ -55,7 +65,7 @@ export async function writeBundle(cluster: ClusterClient, output: Output, path?:
   const lacking = unsupported.length === 0 ? '' : `These parts need a current Millrace: ${unsupported.join(', ')}.\n`;
   return {
     text: `wrote ${visibleText(file)} (${bytesText(archive.length)})\n`,
-    note: `${lacking}It names hosts, users, topics and groups. It has no records, and secrets are masked.\n`,
+    note: `${lacking}It names hosts, users, topics, groups and transactional ids. It has no records, and secrets are masked.\n`,
     facts: { file, bytes: archive.length, ...manifest },
     warnings: problems,
     exitCode: problems.length === 0 ? 0 : 1,

@@ -12,6 +12,7 @@ import { listMembers } from '../../admin/members.ts';
 import { existingTopics, partitionsOf } from '../../admin/partitions.ts';
 import { describeQuorum } from '../../admin/quorum.ts';
 import type { MissingNode } from '../../admin/shapes/common.ts';
+import { listTransactions } from '../../admin/transactions.ts';
 import { DESCRIBE_STALLS } from '../../protocol/schema/millrace/20009_describe_stalls.ts';
 import { measureOnce, rankingsOf } from './top.ts';
 
@@ -29,6 +30,7 @@ export const PARTS: readonly (readonly [name: string, take: (cluster: ClusterCli
   ['threads-and-traffic', async (cluster) => rankingsOf(await measureOnce(cluster, MEASURING_MS))],
   ['topics', topics],
   ['groups', groups],
+  ['transactions', async (cluster) => ({ ...(await listTransactions(cluster, { onlyOpen: true })) })],
 ];
 
 /** Leaves out `controllerId`, for which a broker names any broker. The part `quorum` has the active controller. */

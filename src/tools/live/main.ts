@@ -42,7 +42,9 @@ export const commands: Commands = {
       .description('write the state of a cluster into one archive, without records and secrets')
       .argument('[file]', 'a new file (default: millrace-debug-TIME.tar.gz)')
       .action((file: string | undefined, options: ParsedClientOptions) =>
-        withCluster(options, context, (cluster, { output }) => writeBundle(cluster, output, file)),
+        withCluster(options, context, (cluster, { output }) =>
+          writeBundle(cluster, output, file, command.parent!.version()),
+        ),
       );
   },
 };

@@ -149,10 +149,11 @@ test(
       );
       equal(
         [...parts.keys()].sort().join(' '),
-        'cluster configs events groups log-dirs manifest members quorum stalls threads-and-traffic topics',
+        'cluster configs events groups log-dirs manifest members quorum stalls threads-and-traffic topics transactions',
       );
       for (const text of parts.values()) ok(!JSON.stringify(JSON.parse(text)).includes('hunter2'));
       ok(parts.get('configs')!.includes('https://[hidden]@127.0.0.1/realm?[hidden]'));
+      match(parts.get('manifest')!, /"writtenBy": \{\s+"version": "\d/);
       ok(parts.get('topics')!.includes('"9223372036854775807"'));
       const fieldsOf = (name: string): string => Object.keys(JSON.parse(parts.get(name)!) as object).join(' ');
       deepEqual(['cluster', 'stalls'].map(fieldsOf), ['clusterId brokers features', 'stalls omitted silentNodes']);
