@@ -29,7 +29,9 @@ export function isSameRecord(record: TopicRecord, seen: Pick<TopicRecord, 'times
 }
 
 /** Indents JSON by its tokens, so that every digit, escape and repeated key stays. Returns null for another text. */
-export function indentedJson(text: string): string | null {
+export function indentedJson(stored: string): string | null {
+  // Some writers on Windows begin with a byte order mark, which JSON does not allow.
+  const text = stored.replace(/^\uFEFF/, '');
   try {
     JSON.parse(text);
   } catch {

@@ -6,6 +6,7 @@ import { bytesIn, hexOf, indentedJson, typedContent } from '../../../src/admin/r
 test('O10: indenting JSON changes only its white space', () => {
   equal(indentedJson('{"a":9223372036854775807, "a":1.10}'), '{\n  "a": 9223372036854775807,\n  "a": 1.10\n}');
   equal(indentedJson('{"a":'), null);
+  equal(indentedJson('\uFEFF["\uFEFF"]'), '[\n  "\uFEFF"\n]');
   fc.assert(
     fc.property(fc.jsonValue({ maxDepth: 5 }), (value) =>
       equal(indentedJson(JSON.stringify(value, null, '\t')), JSON.stringify(value, null, 2)),
