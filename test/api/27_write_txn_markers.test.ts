@@ -74,3 +74,20 @@ test('the coordinator of groups takes the markers of its topic', () => {
   assert.deepEqual(lines, ['7: __consumer_offsets-0 NONE']);
   assert.deepEqual(endsOf(node, '__consumer_offsets', [0]), [1]);
 });
+
+for (const [name, keyType, key] of [
+  ['__transaction_state', 1, 'id'],
+  ['__share_group_state', 2, 'group:AAAAAAAAAAAAAAAAAAAAAQ:0'],
+] as const) {
+  test(`a marker for ${name} succeeds, but stays out of the log`, () => {
+    const node = nodeWithTopic();
+    const find = { request: findCoordinatorRequest, response: findCoordinatorResponse, version: 6 };
+    const found = () => node.ask(find, { keyType, coordinatorKeys: [key] }).coordinators[0]!.errorCode;
+    while (found() === ErrorCode.COORDINATOR_NOT_AVAILABLE);
+    let lines: string[];
+    do lines = write(node, [marker(7, name, [0])]);
+    while (lines[0]!.endsWith('NOT_LEADER_OR_FOLLOWER'));
+    assert.deepEqual(lines, [`7: ${name}-0 NONE`]);
+    assert.deepEqual(endsOf(node, name, [0]), [0]);
+  });
+}

@@ -1,4 +1,5 @@
 import type { Coordinators } from '../../coordinator/coordinators.ts';
+import { SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC } from '../../metadata/topic_image.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
 import type { ShardReplicas } from '../replicas/shard_replicas.ts';
 import type { WriteMarker } from './marker_writes.ts';
@@ -15,6 +16,9 @@ export function writingToOwnedLogs(
     if (replica?.identity.topic !== topic || replica.identity.partition !== partitionIndex) {
       return place.settle(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     }
+    // No transaction has records here, and Apache Kafka cannot load a transaction log with a marker. An error would not
+    // do: a producer can add such a partition to its transaction, which could then never end.
+    if (topic === TRANSACTIONS_TOPIC || topic === SHARE_STATE_TOPIC) return place.settle(ErrorCode.NONE);
     if (!coordinators().coordinates(topic)) return appends.appendMarker(slot, replica.rowEpoch, marker, place, 0);
     coordinators().writeMarker(slot, replica.rowEpoch, marker, (errorCode) => place.settle(errorCode));
   };
