@@ -25,18 +25,33 @@ export async function eventStream(
 ): Promise<AsyncIterable<Uint8Array>> {
   const events = source[Symbol.asyncIterator]();
   options.signal.addEventListener('abort', () => void events.return?.().catch(() => {}));
-  let next = events.next();
-  let step = await within(FIRST_EVENT_MS, next, options);
+  let next = relay(events.next());
+  let step = await within(FIRST_EVENT_MS, next(), options);
   return (async function* () {
     try {
-      for (; step === LATE || step.done !== true; step = await within(HEARTBEAT_MS, next, options)) {
+      for (; step === LATE || step.done !== true; step = await within(HEARTBEAT_MS, next(), options)) {
         await options.checkLogin();
         yield Buffer.from(step === LATE ? ':\n\n' : `data: ${jsonText(step.value)}\n\n`);
-        if (step !== LATE) next = events.next();
+        if (step !== LATE) next = relay(events.next());
       }
       yield Buffer.from('event: end\ndata: {}\n\n');
     } catch (error) {
       yield Buffer.from(`event: failure\ndata: ${jsonText(options.explain(error).body)}\n\n`);
     }
   })();
+}
+
+/**
+ * Returns a function that promises the outcome of `work`. Only its latest promise is settled. A pending promise keeps
+ * everything that has waited for it, so a silent stream must not wait for `work` itself at each heartbeat.
+ */
+function relay<Result>(work: Promise<Result>): () => Promise<Result> {
+  let isSettled = false;
+  let resolveLatest: ((outcome: Promise<Result>) => void) | null = null;
+  const settle = (): void => {
+    isSettled = true;
+    resolveLatest?.(work);
+  };
+  work.then(settle, settle);
+  return () => (isSettled ? work : new Promise((resolve) => (resolveLatest = resolve)));
 }
