@@ -50,7 +50,7 @@ export class Sieve {
   readonly #matches: ReturnType<typeof matcherOf>;
   readonly #lacksText: ReturnType<typeof skimmerOf>;
   readonly #needsHeaders: boolean;
-  /** A record can be read twice, if its window was too large. */
+  /** The latest records that were skipped. A record can be read twice, if its window was too large. */
   readonly #skipped = new Set<string>();
 
   constructor(user: ApiUser, choice: RecordChoice, pace: Pace, signal: AbortSignal, memory: Shares) {
@@ -72,6 +72,17 @@ export class Sieve {
     // A live stream can run for days, and must still tell of records that it skips.
     else warnings[WARNINGS_MAX] = `of the further warnings, only the newest is shown: ${sentence}`;
   };
+
+  /** Counts a record that is too large for the query, unless it was counted lately. */
+  noteSkipped(partition: number, offset: number): void {
+    const place = `offset ${offset} of partition ${partition}`;
+    if (this.#skipped.has(place)) return;
+    if (this.#skipped.size === SKIPPED_MAX) this.#skipped.delete(this.#skipped.values().next().value!);
+    this.#skipped.add(place);
+    const count = ++this.tally.skippedRecords;
+    // Other warnings, such as that of lost records, need room too.
+    if (count <= WARNINGS_MAX / 2) this.warn(`${place} is too large for this query, and was not searched`);
+  }
 
   /** Yields after each turn. The caller can give a range up by moving its offset to its end. */
   async *read(
@@ -151,10 +162,7 @@ export class Sieve {
       const isMatch = this.#matches(parts);
       if (isMatch) sifted.matches.push(recordOf(records, parts, PREVIEW));
       else if (isMatch === null || (this.#needsHeaders && records.headerCount > HEADERS_MAX)) {
-        const place = `offset ${records.offset} of partition ${records.range.partition}`;
-        const count = (this.tally.skippedRecords = this.#skipped.add(place).size);
-        // Other warnings, such as that of lost records, need room too.
-        if (count <= WARNINGS_MAX / 2) this.warn(`${place} is too large for this query, and was not searched`);
+        this.noteSkipped(records.range.partition, records.offset);
       }
       if (clock.monotonicMs() >= untilMs) return true;
     }
@@ -173,3 +181,5 @@ const SHORT_THROTTLE_MS = 1000;
 /** The end of a partition can be too low for a moment after an election. */
 const CATCH_UP_MS = 5000;
 const WARNINGS_MAX = 10;
+/** More than a search can skip in its time. Only a live stream gets beyond it, and that reads no record twice. */
+const SKIPPED_MAX = 10_000;

@@ -55,3 +55,13 @@ test('a search fails some seconds after its budget if a partition has lost the o
   });
   equal(nowMs, 20_000);
 });
+
+test('counts a skipped record once, but remembers only the latest 10,000', (t) => {
+  const user = { quota: { charge: (work: () => unknown) => work() } };
+  const sieve = new Sieve(user as never, { query: '' } as never, null as never, t.signal, null as never);
+  for (let offset = 0; offset <= 10_000; offset++) sieve.noteSkipped(0, offset);
+  sieve.noteSkipped(0, 1);
+  equal(sieve.tally.skippedRecords, 10_001);
+  sieve.noteSkipped(0, 0);
+  equal(sieve.tally.skippedRecords, 10_002);
+});
