@@ -135,10 +135,11 @@ function createJobs(blocks: BlockDecompression, lz4: BlockFraming): Pick<Codecs,
       lanesOf(plainBytes).run(async () => {
         const encoder = encoderOf(target.codec, target.level, plainBytes);
         const goesOn = (): boolean => encoder.length <= outputBytesMax && isWanted();
-        const { take, flush } = gathering(encoder, goesOn);
+        const { take, flush, close } = gathering(encoder, goesOn);
         const failure = await inPieces(packed, plainBytes, 'producer', take);
         const result = failure === null && (await flush()) ? await encoder.finish() : null;
         encoder.close();
+        close();
         return result !== null && result.length <= outputBytesMax ? result : (failure ?? tooLarge(outputBytesMax));
       }, done);
     },

@@ -6,6 +6,7 @@ import fc from 'fast-check';
 import { compressSync as compressLz4Block } from 'lz4-napi';
 import { createCodecs } from '../../src/platform/codecs.ts';
 import { BlockDecompression } from '../../src/platform/compression/blocks.ts';
+import { Encoder, gathering } from '../../src/platform/compression/encoders.ts';
 import { lz4Blocks } from '../../src/platform/compression/lz4.ts';
 import { UnpackingMemory } from '../../src/platform/compression/output.ts';
 import { snappyBlocks } from '../../src/platform/compression/snappy.ts';
@@ -485,3 +486,15 @@ for (const [name, codec] of [CODECS[0]!, CODECS[3]!]) {
     assert.ok(keptBytes < 1 << 20, `${keptBytes} bytes are still allocated`);
   });
 }
+
+test('recompression frees its copies without the garbage collector, and the result does not depend on them', async (t) => {
+  const plain = randomBytes(4 << 20);
+  const encoder = new Encoder(null);
+  const add = t.mock.method(encoder, 'add');
+  const { take, flush, close } = gathering(encoder, () => true);
+  for (let at = 0; at < plain.length; at += 100_000) await take(plain.subarray(at, at + 100_000));
+  await flush();
+  close();
+  assert.deepEqual(new Set(add.mock.calls.map(({ arguments: [piece] }) => piece.length)), new Set([0]));
+  assert.ok(plain.equals(await encoder.finish()));
+});

@@ -6,7 +6,7 @@ import { nextEvent, PIECE_BYTES, type TakePiece } from './pieces.ts';
 export interface PieceEncoder {
   /** Bytes of the result so far. */
   readonly length: number;
-  /** Takes over the piece, which the caller must not change any more. */
+  /** The caller may use the memory of the piece again when the promise is fulfilled. */
   add(piece: Uint8Array): Promise<void>;
   finish(): Promise<Uint8Array>;
   /** Frees the memory, whether or not the result is complete. */
@@ -42,7 +42,13 @@ export class Encoder implements PieceEncoder {
   }
 
   add(piece: Uint8Array): Promise<void> {
+    const parts = this.#parts;
+    const first = parts.length;
     this.#add(piece);
+    // Records that are stored as they are still lie in the caller's memory.
+    for (let at = first; at < parts.length; at++) {
+      if (parts[at]!.buffer === piece.buffer) parts[at] = new Uint8Array(parts[at]!);
+    }
     return nextEvent();
   }
 
@@ -91,16 +97,16 @@ export function zlibEncoder(stream: Transform): PieceEncoder {
 
 /**
  * Gives an encoder copies of about `PIECE_BYTES`, however large the pieces of the decoder are. `flush` passes on the
- * rest. Both end with false as soon as `goesOn` does.
+ * rest. Both end with false as soon as `goesOn` does. All copies use the same memory, which `close` frees at once.
  */
 export function gathering(
   encoder: PieceEncoder,
   goesOn: () => boolean,
-): { readonly take: TakePiece; readonly flush: () => Promise<boolean> } {
-  const copies: Uint8Array[] = [];
+): { readonly take: TakePiece; readonly flush: () => Promise<boolean>; readonly close: () => void } {
+  let memory = new Uint8Array(0);
   let bytes = 0;
   const flush = async (): Promise<boolean> => {
-    const all = Buffer.concat(copies.splice(0));
+    const all = memory.subarray(0, bytes);
     bytes = 0;
     for (let at = 0; at < all.length && goesOn(); at += PIECE_BYTES) {
       await encoder.add(all.subarray(at, at + PIECE_BYTES));
@@ -108,9 +114,11 @@ export function gathering(
     return goesOn();
   };
   const take: TakePiece = (piece) => {
-    copies.push(Buffer.from(piece));
-    bytes += piece.length;
+    const end = bytes + piece.length;
+    if (end > memory.length) memory = new Uint8Array(memory.buffer.transfer(Math.max(end, 2 * bytes)));
+    memory.set(piece, bytes);
+    bytes = end;
     return bytes < PIECE_BYTES || flush();
   };
-  return { take, flush };
+  return { take, flush, close: () => void memory.buffer.transfer(0) };
 }
