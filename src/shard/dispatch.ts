@@ -133,7 +133,9 @@ export class Dispatcher {
   /** Forgets a closed connection. What it has waited for may take long to come. */
   forget(connection: Connection): void {
     this.#withoutCredit.delete(connection);
-    this.#withoutSpace.delete(connection);
+    if (this.#withoutSpace.delete(connection) && this.#withoutSpace.size === 0) {
+      this.#requests.stalls.clear(SPACE_STALL);
+    }
     for (const [limit, waiting] of this.#withoutRoom) {
       if (waiting.delete(connection) && waiting.size === 0) this.#nobodyWaitsFor(limit);
     }
@@ -141,6 +143,7 @@ export class Dispatcher {
 
   #resumeWithMemory(): void {
     for (const connection of this.#withoutSpace) this.#connections.run(connection);
+    if (this.#withoutSpace.size > 0) this.#requests.stalls.clear(SPACE_STALL);
     this.#withoutSpace.clear();
     for (const [limit, waiting] of this.#withoutRoom) {
       // These begin at once and in order, or a busy connection could take the room again and again.
@@ -181,6 +184,7 @@ export class Dispatcher {
       }
       const lacksSpace = isProduce ? this.#buffers.isExhausted : this.#buffers.isOverdrawn;
       if (lacksSpace && !this.#isUrgent(connection, apiKey, length)) {
+        if (this.#withoutSpace.size === 0) this.#requests.stalls.report(SPACE_STALL, LACKS_SPACE);
         this.#withoutSpace.add(connection);
         return;
       }
@@ -377,6 +381,9 @@ function describeEarlyRequest({ name }: ApiEntry, principal: string): string {
 const ROOM_STALL = 'room for requests';
 const LACKS_ROOM =
   'new requests wait, because too many earlier ones are unanswered; look for a slow or unreachable node, or for a client that sends too many';
+const SPACE_STALL = 'memory for responses';
+const LACKS_SPACE =
+  'new requests wait, because responses to slow readers hold the memory; look for slow consumers of large batches, above all with TLS, or raise millrace.arena.bytes';
 const REQUESTS_A_TURN = 256;
 /** Requests that the receiving shard does not keep as objects, or that have a limit of their own. */
 const NOT_COUNTED: ReadonlySet<number> = new Set([

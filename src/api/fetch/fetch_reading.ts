@@ -14,6 +14,7 @@ import {
   skipsBatches,
   wouldSkipRecord,
 } from './client_needs.ts';
+import { MemoryShortage } from './memory_shortage.ts';
 import type { ApiHost } from '../host.ts';
 import { errorOfRead } from '../leader_check.ts';
 import type { Request, ResponsePiece } from '../request.ts';
@@ -29,6 +30,7 @@ export type FetchRead = (request: Request, plan: FetchPlan, host: ApiHost) => vo
 export class FetchReading {
   readonly #row: RowSnapshot;
   readonly #result = new ReadResult();
+  readonly #shortage = new MemoryShortage();
   readonly #done: FetchRead;
   /** The sum of `abortedBytes` over all fetches that are still being read. Any number of them can wait for the disk. */
   #abortedBytes = 0;
@@ -44,6 +46,7 @@ export class FetchReading {
   /** Reads what an evaluation of the plan found. Reads nothing if there is no memory or no quota for it. */
   begin(request: Request, plan: FetchPlan, host: ApiHost): void {
     const space = plan.isWithheld ? 0 : plan.spaceIn(host.responses);
+    if (space === 0 && !plan.isWithheld && plan.availableBytes() > 0) this.#shortage.note(host);
     plan.cursor = plan.isIncremental ? 0 : takeCursor(request, plan);
     plan.skips = 0;
     plan.rereads = 0;

@@ -131,3 +131,38 @@ test('a steady reader is never closed, and one that takes nothing is closed like
   shard.settle();
   assert.ok(steady.takeSent().length > 900 * KIB);
 });
+
+test('fetches that get no memory for seconds are a stall, but those without records to get are not', (t) => {
+  const fetches = machine();
+  const { shard } = fetches;
+  const reported = t.mock.method(shard.requests.stalls, 'reportRefusal');
+  exhaust(fetches);
+  fetches.socket = shard.connect();
+  const countAfter = (waitMs: number, fetchOffset: number): number => {
+    shard.nowMs += waitMs;
+    fetches.fetch(NO_SESSION, [{ ...FIRST[0]!, fetchOffset }], [], { maxWaitMs: 0 });
+    return reported.mock.callCount();
+  };
+  assert.deepEqual(
+    [countAfter(0, 0), countAfter(4 * SECOND, 0), countAfter(SECOND, 10), countAfter(0, 0)],
+    [0, 0, 0, 1],
+  );
+  assert.match(reported.mock.calls[0]!.arguments[1], /slow readers .* raise millrace\.arena\.bytes/);
+});
+
+test('requests that cannot begin behind a large unread batch are a stall until its memory comes back', (t) => {
+  const fetches = machine();
+  const { shard } = fetches;
+  const report = t.mock.method(shard.requests.stalls, 'report');
+  const clear = t.mock.method(shard.requests.stalls, 'clear');
+  fetches.reader.bytesOf.set(slotOf(0, 0), 7 * MIB);
+  const [reader] = exhaust(fetches);
+  fetches.socket = shard.connect();
+  assert.equal(fetches.fetch(NO_SESSION, [{ ...FIRST[0]!, fetchOffset: 10 }], [], { maxWaitMs: 0 }), null);
+  assert.equal(report.mock.callCount(), 1);
+  const [key, message] = report.mock.calls[0]!.arguments;
+  assert.match(message, /^new requests wait, because responses to slow readers/);
+  reader!.close('ECONNRESET');
+  shard.settle();
+  assert.ok(clear.mock.calls.some(({ arguments: [cleared] }) => cleared === key));
+});
