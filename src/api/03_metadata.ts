@@ -26,6 +26,8 @@ type PartitionResponse = ElementOf<TopicResponse['partitions']>;
 const BROKER_WAIT_MS = 25_000;
 /** For our own commands, which report that there is no broker, and for clients that do not name their software. */
 const SHORT_BROKER_WAIT_MS = 1000;
+/** A node that is cut off from the controllers learns of no broker, so its client had better ask another node. */
+const CUT_OFF_WAIT_MS = 3000;
 const BROKER_CHECK_MS = 20;
 
 /**
@@ -72,7 +74,8 @@ export class MetadataHandler implements ApiHandler {
     const topics = this.#asked(body, view);
     const unfenced = brokers.unfenced();
     if (unfenced.length === 0 && topics.length === 0 && host.nowMs < request.arrivalMs + brokerWaitMs(request)) {
-      if (request.origin.closesWhenSent === true) return hangUp(request, host);
+      const isCutOff = host.nowMs >= request.arrivalMs + CUT_OFF_WAIT_MS && !host.isMetadataFresh();
+      if (isCutOff || request.origin.closesWhenSent === true) return hangUp(request, host);
       this.#waiting.set(request, body);
       return host.expireAt(request, host.nowMs + BROKER_CHECK_MS);
     }
