@@ -116,6 +116,7 @@ async function startIn(
     options,
     hosts.map((one) => one || hostname()),
   );
+  for (const warning of security.warnings) warn(warning);
   const defaults = {
     'log.dirs': directory,
     'millrace.shards': options.shards ?? 1,

@@ -95,6 +95,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
   }
   if (options.dataDirectory === '') throw new Error('dataDirectory (startCluster) must not be empty');
   const security = await EmbeddedSecurity.prepare('startCluster', options, []);
+  for (const warning of security.warnings) emitWarning(warning);
   const link = security.link();
   const cluster = await LocalCluster.start(
     {

@@ -147,3 +147,20 @@ test('a mistake in the options rejects the start, and says what to correct', lim
     await rejects(startBroker({ log, ...options } as BrokerOptions), { message });
   }
 });
+
+test('a rule that can match nothing gets a warning', limit, async () => {
+  const lines: string[] = [];
+  const acls = [
+    { user: 'a,b', allow: 'All', topic: '*' },
+    { user: 'a,b', deny: ['Read', 'Write'], topic: 'orders', host: '0.0.0.0' },
+    { user: '*', deny: 'Write', group: 'shop' },
+    { user: '*', deny: 'Read', topic: 'orders,bills' },
+  ] as const;
+  await (await startBroker({ users: { 'a,b': 'secret' }, acls, log: (line) => void lines.push(line) })).stop();
+  const warnings = lines.flatMap((line) => /acls\[[^;,]*/.exec(line) ?? []);
+  deepEqual(warnings, [
+    'acls[1] (startBroker): the host "0.0.0.0" matches no client',
+    'acls[2] (startBroker): write is no operation of a group',
+    'acls[3] (startBroker): "orders',
+  ]);
+});

@@ -13,7 +13,7 @@ import { securityProtocolWith } from '../../protocol/security_protocols.ts';
 import { readLink } from '../common/client_link.ts';
 import { loginModule, PASSWORD_MECHANISMS } from '../common/login_module.ts';
 import { clientSettingsOf } from './client_forms.ts';
-import { readAcls, readUsers, SUPER_USER, type AclCreation } from './option_checks.ts';
+import { readAcls, readUsers, SUPER_USER, warningsOf, type AclCreation } from './option_checks.ts';
 import type { ClientAccess, ClientSettings, PasswordMechanism, SecurityOptions } from './security_options.ts';
 import { storeUsersAndAcls } from './storing.ts';
 
@@ -50,6 +50,11 @@ export class EmbeddedSecurity {
     const security = new EmbeddedSecurity(call, options);
     if (options.tls === true) security.#certificates = await issueFor(['localhost', '127.0.0.1', '::1', ...hosts]);
     return security;
+  }
+
+  /** Sentences about the rules in `acls` that will not cover what they seem to. */
+  get warnings(): readonly string[] {
+    return [...new Set(this.#acls?.flatMap(warningsOf))];
   }
 
   /**

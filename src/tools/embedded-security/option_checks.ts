@@ -1,3 +1,5 @@
+import { aclWarnings } from '../../admin/access_warnings.ts';
+import * as words from '../../admin/acl_words.ts';
 import { nearestName } from '../../config/nearest.ts';
 import type { CreateAclsRequest } from '../../protocol/schema/30_create_acls.ts';
 import { parseNetwork } from '../../security/authorizer/hosts.ts';
@@ -88,6 +90,20 @@ function readAcl(place: string, acl: unknown, users: readonly string[]): readonl
     operation: Operation[choose('operation', operation, OPERATIONS)],
     permissionType: verdict === 'allow' ? Permission.Allow : Permission.Deny,
   }));
+}
+
+/** Says why a rule will not cover what it seems to, as `millrace acl` does. */
+export function warningsOf(rule: AclCreation): string[] {
+  return aclWarnings({
+    // The user is known to exist, however odd the name looks.
+    principal: 'User:*',
+    host: rule.host,
+    resourceType: words.RESOURCE_TYPES[rule.resourceType - Resource.Topic]!,
+    resourceName: rule.resourceName,
+    pattern: words.PATTERNS[rule.resourcePatternType - LITERAL]!,
+    operation: words.OPERATIONS[rule.operation - Operation.All]!,
+    permission: words.PERMISSIONS[rule.permissionType - Permission.Deny]!,
+  }).map((warning) => `${rule.place}: ${warning}`);
 }
 
 /** PLAIN separates the parts of its token with NUL. */
