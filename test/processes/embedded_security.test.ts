@@ -164,3 +164,8 @@ test('a rule that can match nothing gets a warning', limit, async () => {
     'acls[3] (startBroker): "orders',
   ]);
 });
+
+test('the error for a password names the option, and no start file', limit, async () => {
+  await rejects(startBroker({ users: { alice: '${SECRET}' } }), /^Error: users\.alice .* pass the password itself$/);
+  await rejects(startCluster({ users: { alice: 'gr\ufffdn' } }), /^Error: users\.alice .* as UTF-8$/);
+});

@@ -1,6 +1,8 @@
 import { aclWarnings } from '../../admin/access_warnings.ts';
 import * as words from '../../admin/acl_words.ts';
 import { nearestName } from '../../config/nearest.ts';
+import { isPlaceholder } from '../../config/slips.ts';
+import { hasLostCharacters } from '../../config/value.ts';
 import type { CreateAclsRequest } from '../../protocol/schema/30_create_acls.ts';
 import { parseNetwork } from '../../security/authorizer/hosts.ts';
 import { CLUSTER, Operation, Permission, Resource } from '../../security/authorizer/operations.ts';
@@ -30,6 +32,13 @@ export function readUsers(call: string, users: Readonly<Record<string, unknown>>
     }
     if (!isText(password)) {
       throw new TypeError(`users.${name} (${call}) must be a password: a string that is not empty and has no NUL`);
+    }
+    // The node would refuse these too, but with advice about a login module that the program has not written.
+    if (isPlaceholder(password)) {
+      throw new Error(`users.${name} (${call}) is a \${…} that nothing replaces; pass the password itself`);
+    }
+    if (hasLostCharacters(password)) {
+      throw new Error(`users.${name} (${call}) has lost a character; read the password as UTF-8`);
     }
     passwords.set(name, password);
   }
