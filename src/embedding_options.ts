@@ -77,10 +77,12 @@ function unknownOptions(call: EmbeddingCall, options: object, known: readonly st
 /**
  * Throws the error of a failed start again. If a node advises `--data-dir`, the message names the option of the call instead.
  * `isEmbedded` cannot do this for `startCluster`, which formats and runs its nodes as the commands do.
+ *
+ * @param option what has chosen the directory
  */
-export function throwForProgram(error: unknown): never {
+export function throwForProgram(error: unknown, option = 'dataDirectory'): never {
   if (!(error instanceof Error) || !error.message.includes(DIRECTORY_ADVICE)) throw error;
-  throw new Error(error.message.replace(DIRECTORY_ADVICE, 'with dataDirectory'));
+  throw new Error(error.message.replace(DIRECTORY_ADVICE, `with ${option}`));
 }
 
 const DIRECTORY_ADVICE = 'with --data-dir or log.dirs';

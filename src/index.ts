@@ -136,8 +136,9 @@ async function startIn(
   for (const warning of resolved.warnings) warn(warning);
   const config = resolved.node;
   if (config === null) throw new Error(resolved.errors.join('; '));
+  const directoryOption = given.some(({ name }) => name === 'log.dirs') ? 'log.dirs in config' : 'dataDirectory';
   const node = await startEmbeddedNode({ config, hasLog: typeof options.log === 'function' }, write).catch(
-    throwForProgram,
+    (error: unknown) => throwForProgram(error, directoryOption),
   );
   let stopping: Promise<void> | null = null;
   const stopAndRelease = async (): Promise<void> => {

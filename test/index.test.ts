@@ -91,6 +91,7 @@ test('the advice for a taken port names no option of the command line', async ()
 test('the advice for an unusable directory names the option of the call', async () => {
   const dataDirectory = join(import.meta.filename, 'data');
   await assert.rejects(startBroker({ dataDirectory }), /choose another directory with dataDirectory\.$/);
+  await assert.rejects(startBroker({ config: { 'log.dirs': dataDirectory } }), /with log\.dirs in config\.$/);
 });
 
 test('misspelled configs and options are reported', async () => {
