@@ -24,13 +24,15 @@ export class ClientWarnings {
     this.#idField = idField;
   }
 
-  warn(id: string, { clientId, clientHost }: Origin, message: string, fields: LogFields = {}): void {
+  /** @param origin null if a broker has asked for the client */
+  warn(id: string, origin: Origin | null, message: string, fields: LogFields = {}): void {
     const nowMs = this.#clock.monotonicMs();
     const key = `${message} ${id}`;
     if (nowMs - (this.#loggedMs.get(key) ?? -Infinity) < INTERVAL_MS) return;
     if (this.#loggedMs.size >= LOGGED_MAX) this.#loggedMs.clear();
     this.#loggedMs.set(key, nowMs);
-    this.#log.warn(message, { [this.#idField]: id, client: clientId, host: clientHost, ...fields });
+    const ofClient = origin && { client: origin.clientId, host: origin.clientHost };
+    this.#log.warn(message, { [this.#idField]: id, ...ofClient, ...fields });
   }
 }
 

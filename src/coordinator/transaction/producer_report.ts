@@ -34,11 +34,10 @@ export class ProducerReport {
    * its client, when it aborts. A producer whose id is forgotten sends nothing more, so it is logged now.
    */
   answeredLeader(id: string, errorCode: ErrorCode): void {
-    if (errorCode === ErrorCode.INVALID_PRODUCER_ID_MAPPING) this.#warnings.warn(id, UNKNOWN_CLIENT, FORGOTTEN);
+    if (errorCode === ErrorCode.INVALID_PRODUCER_ID_MAPPING) this.#warnings.warn(id, null, FORGOTTEN);
   }
 }
 
-const UNKNOWN_CLIENT = { clientId: '', clientHost: '' };
 const BAD_TIMEOUT = 'a producer was refused: transaction.timeout.ms must be between 1 and transaction.max.timeout.ms';
 const TOOK_OVER = 'a transaction is aborted because another producer has started with its transactional id';
 const FENCED =

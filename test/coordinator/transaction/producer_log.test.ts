@@ -56,5 +56,5 @@ test('a producer whose id is forgotten is logged, also if only a leader asks for
   assert.match(machine.lines.pop()!, /transactional.id.expiration.ms.*"payments"/);
   machine.pass(60_000);
   machine.add(forgotten);
-  assert.match(machine.lines.pop() ?? '', /transactional.id.expiration.ms.*"payments","client":"","host":""/);
+  assert.match(machine.lines.pop() ?? '', /transactional.id.expiration.ms.*"payments"(?!,)/);
 });
