@@ -293,9 +293,7 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
     publishedOffset.leaseEndMs = this.#lease.renew(member);
     publishedOffset.isWithdrawn = this.#withdrawal.tick(nowMs, member);
     this.#meter.stepped(member, this.isActiveController, this.#options.ports.clock.monotonicMs());
-    // `HistoryReports` has the better reason.
-    const isExplained = member.consensus.disagreement !== null;
-    if (this.#isKnown && member.hasOtherVoters && !member.isHandingOver && !isExplained) {
+    if (this.#isKnown && member.hasOtherVoters && !member.isHandingOver && !member.isKeptFromLeader) {
       this.#reports.tick(nowMs, member.isLed, this.leadership, () => member.describeMissing(nowMs));
     }
   }

@@ -294,6 +294,14 @@ export class QuorumMember implements QuorumRequests {
     return isLeader || (leaderId >= 0 && !this.consensus.unreachable.some(({ id }) => id === leaderId));
   }
 
+  /**
+   * Whether another history or a vote that cannot be stored keeps this node out of the quorum. Each is reported where it is
+   * found. The other nodes may well have a leader.
+   */
+  get isKeptFromLeader(): boolean {
+    return this.consensus.disagreement !== null || this.driver.saveFailure !== null;
+  }
+
   /** Whether the node in `leadership` has another history than this one. Its decisions do not count here. */
   get hasForeignLeader(): boolean {
     const { disagreement, leadership } = this.consensus;

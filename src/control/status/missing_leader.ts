@@ -15,8 +15,7 @@ export class MissingLeader {
   }
 
   tick(nowMs: number, member: QuorumMember): void {
-    // A leader with another history is a stall of its own.
-    if (member.isLed || member.consensus.disagreement !== null) {
+    if (member.isLed || member.isKeptFromLeader) {
       if (this.#sinceMs !== null) this.#stalls.clear(NO_LEADER);
       this.#sinceMs = null;
       return;

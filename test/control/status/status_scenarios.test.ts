@@ -96,6 +96,27 @@ test('a missing leader is a stall that names the silent controllers, also on a n
   assert.deepEqual(silentControllers(), []);
 });
 
+test('a node that cannot store its vote says so, and not that the cluster has no leader', () => {
+  using scenario = new ClusterScenario();
+  const leader = scenario.brokers.find(({ log }) =>
+    log.lines.some(({ message }) => message === 'this node leads the cluster'),
+  )!;
+  const full = scenario.brokers.find((node) => node !== leader)!;
+  Object.assign(full.disk.options, { capacityBytes: 0 });
+  leader.kill();
+  scenario.world.runFor(1000);
+  leader.start();
+  scenario.world.runFor(20_000);
+  const listener = { host: full.host, isBroker: false };
+  const { stalls } = askNode(scenario, listener, { ...DESCRIBE_STALLS, version: 0 }, { ofAllNodes: false });
+  for (const lines of [stalls, full.log.lines]) {
+    const causes = lines.flatMap(
+      ({ message }) => /^cannot store the vote|^the cluster has no leader/.exec(message) ?? [],
+    );
+    assert.deepEqual([...new Set(causes)], ['cannot store the vote']);
+  }
+});
+
 test('a broker that may have slept says that it doubts its metadata, although it seems well', () => {
   using scenario = new ClusterScenario({ hasOwnController: true });
   const broker = scenario.broker(2);
