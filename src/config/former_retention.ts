@@ -30,8 +30,12 @@ const OTHER_KEYS: Readonly<Record<string, (config: NodeConfig, byDefault: number
   'offsets.retention.minutes': ({ groups }, byDefault) => ifLonger(groups.retentionMs / MINUTE_MS, byDefault),
 };
 
-/** Like `resolveConfig`, but with the note of the last start file if the sources have no start file. */
-export function resolveWithFormerRetention(sources: ConfigSources): ResolvedConfig {
+/**
+ * Like `resolveConfig`, but with the note of the last start file if the sources have no start file.
+ *
+ * @param isForStart false for a command that deletes no records. A damaged note is only a warning for it.
+ */
+export function resolveWithFormerRetention(sources: ConfigSources, isForStart = true): ResolvedConfig {
   const bare = resolveConfig(sources);
   if (bare.node === null || bare.node.hasStartFile) return bare;
   const { storage, commandArguments } = bare.node;
@@ -45,7 +49,9 @@ export function resolveWithFormerRetention(sources: ConfigSources): ResolvedConf
   const remedy = `start the node with its start file, or remove ${path} to use the default retention`;
   if (text instanceof UnreadableFile || !isWhole(text, path)) {
     const why = text instanceof UnreadableFile ? `cannot be read (${text.code})` : 'is damaged';
-    return { ...bare, node: null, errors: [`the note of the retention of the last start file ${why}; ${remedy}`] };
+    const problem = `the note of the retention of the last start file ${why}; ${remedy}`;
+    if (isForStart) return { ...bare, node: null, errors: [problem] };
+    return { ...bare, warnings: [...bare.warnings, problem] };
   }
   const whole = resolveConfig({ ...sources, file: { path, text } });
   // The note can keep less than this start would without it: its `log.retention.ms` wins against the default or a variable in hours.

@@ -26,10 +26,19 @@ export interface Surroundings {
   readonly machine: MachineFacts;
 }
 
-/** Reads the configuration file and merges all sources. Returns an error message if the file cannot be read. */
-export function loadConfig(options: StartOptions, surroundings: Surroundings): ResolvedConfig | string {
+/**
+ * Reads the configuration file and merges all sources. Returns an error message if the file cannot be read. For `isForStart`,
+ * see `resolveWithFormerRetention`.
+ */
+export function loadConfig(
+  options: StartOptions,
+  surroundings: Surroundings,
+  { isForStart = true } = {},
+): ResolvedConfig | string {
   const sources = readSources(options, surroundings);
-  return typeof sources === 'string' ? sources : withSecureAdvice(resolveWithFormerRetention(sources), sources);
+  return typeof sources === 'string'
+    ? sources
+    : withSecureAdvice(resolveWithFormerRetention(sources, isForStart), sources);
 }
 
 function readSources(options: StartOptions, { environment, machine }: Surroundings): ConfigSources | string {

@@ -38,7 +38,7 @@ export function showConfig(
   surroundings: Surroundings,
   output: Output,
 ): number {
-  const resolved = loadConfig(options, surroundings);
+  const resolved = loadConfig(options, surroundings, { isForStart: false });
   if (!isRight(resolved, output)) return 1;
   const derived = new Map(
     derivedDefaults(resolved.values, resolved.node, surroundings.machine).map((one) => [one.name as string, one]),

@@ -26,7 +26,7 @@ export async function formatCommand(
   output: Output,
   machine: () => FormatMachine,
 ): Promise<number> {
-  const resolved = loadConfig(asked.start, surroundings);
+  const resolved = loadConfig(asked.start, surroundings, { isForStart: false });
   complainOf(resolved, output);
   if (typeof resolved === 'string' || resolved.node === null) return 1;
   const { ports, ...holder } = machine();

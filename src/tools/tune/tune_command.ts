@@ -40,14 +40,14 @@ export async function tuneCommand(
   if (request.apply && !request.bench) {
     return refused('--apply cannot be used with --no-bench, because it needs measurements');
   }
-  const resolved = loadConfig(request.start, surroundings);
+  const resolved = loadConfig(request.start, surroundings, { isForStart: false });
   complainOf(resolved, output);
   if (typeof resolved === 'string' || resolved.node === null) return 1;
   const { node, values } = resolved;
 
   const arenaBytesOf = (shards: number): number => {
     const entries = [...request.start.entries, { ...SHARDS_ENTRY, text: String(shards) }];
-    const other = loadConfig({ ...request.start, entries }, surroundings);
+    const other = loadConfig({ ...request.start, entries }, surroundings, { isForStart: false });
     return typeof other === 'string' ? node.network.arenaBytes : (other.node ?? node).network.arenaBytes;
   };
   const place = workingDirectoryFor(node.storage.directories[0]!);

@@ -3,8 +3,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { retentionNotePath } from '../../../src/config/former_retention.ts';
+import type { ResolvedConfig } from '../../../src/config/resolve.ts';
 import { NODE_FILE } from '../../../src/config/secure_config.ts';
 import { loadConfig, loadConfigOfFiles } from '../../../src/tools/common/start_options.ts';
+import { showConfig } from '../../../src/tools/config/config_command.ts';
 import { NO_SOURCES } from '../../config/sources.ts';
 
 test('the first error of a secure node that lacks its option names that option, not a key store', (t) => {
@@ -24,4 +27,18 @@ test('the first error of a secure node that lacks its option names that option, 
   writeFileSync(join(directory, NODE_FILE), 'a certificate');
   for (const error of firstErrors()) assert.match(error, /has run with millrace.secure.*MILLRACE_SEEDS/);
   for (const error of firstErrors({ MILLRACE_SECURE: 'true' })) assert.match(error, /needs millrace.seeds/);
+});
+
+test('a damaged note of the retention stops a start, but a command that deletes nothing only warns', (t) => {
+  const directory = mkdtempSync(join(tmpdir(), 'millrace-options-'));
+  t.after(() => rmSync(directory, { recursive: true }));
+  writeFileSync(join(directory, 'meta.properties'), '');
+  writeFileSync(retentionNotePath(directory), 'log.retention.ms=1');
+  const options = { file: null, port: null, host: null, entries: [] };
+  const surroundings = { environment: { KAFKA_LOG_DIRS: directory }, machine: NO_SOURCES.machine };
+  assert.match((loadConfig(options, surroundings) as ResolvedConfig).errors.join(), /is damaged/);
+  let complaints = '';
+  const output = { say() {}, complain: (text: string) => void (complaints += text) };
+  assert.equal(showConfig(options, { origin: false, all: false }, surroundings, output as never), 0);
+  assert.match(complaints, /warning: .*is damaged/);
 });
