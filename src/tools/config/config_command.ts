@@ -7,6 +7,7 @@ import type { NodeConfig } from '../../config/node_config.ts';
 import { shownText } from '../../config/problems.ts';
 import type { ResolvedConfig } from '../../config/resolve.ts';
 import { commandPorts } from '../common/command_ports.ts';
+import { problemOfNodeLogins } from '../common/node_logins.ts';
 import type { Output } from '../common/output.ts';
 import { complainOf } from '../common/complaints.ts';
 import { loadConfig, type StartOptions, type Surroundings } from '../common/start_options.ts';
@@ -19,7 +20,7 @@ export function checkConfig(file: string, surroundings: Surroundings, output: Ou
   );
   if (!isRight(resolved, output)) return 1;
   const { node } = resolved;
-  complainOf({ ...resolved, warnings: warningsOfStores(node) }, output);
+  complainOf({ ...resolved, warnings: warningsOfFiles(node) }, output);
   const listeners = node.listeners.map((listener) => `${listener.name} on ${addressText(listener)}`);
   output.say(
     `${file} is valid: node ${node.nodeId} (${node.roles.join(' and ')}), ${listeners.join(', ')}, ` +
@@ -57,13 +58,15 @@ export function showConfig(
   return 0;
 }
 
-/** These are no errors, because the file may be meant for another machine or user, which has the stores. */
-function warningsOfStores(node: NodeConfig): string[] {
-  return tlsOfStart(node).flatMap((tls) => {
+/** These are no errors, because the file may be meant for another machine or user, which has the stores and keys. */
+function warningsOfFiles(node: NodeConfig): string[] {
+  const ofStores = tlsOfStart(node).flatMap((tls) => {
     // With `millrace.secure`, the start writes the stores.
     const problem = tls.isFixed ? null : commandPorts().network.checkTls(tls);
     return problem === null ? [] : `a start here would fail at the listener ${tls.listener}: ${problem}`;
   });
+  const ofLogins = problemOfNodeLogins(node);
+  return ofLogins === null ? ofStores : [...ofStores, `a start here would fail, because ${ofLogins}`];
 }
 
 function isRight(

@@ -99,3 +99,20 @@ test('config check reads the JAAS file that KAFKA_OPTS names', async () => {
   });
   deepEqual([request, complained], [{ kind: 'end', exitCode: 0 }, '']);
 });
+
+test('config check warns of a missing file with the keys of an issuer', async () => {
+  const keys = join(directory, 'keys.json');
+  const lines = [
+    'listeners=PLAINTEXT://127.0.0.1:5,SASL_PLAINTEXT://127.0.0.1:6',
+    'sasl.enabled.mechanisms=OAUTHBEARER',
+    `sasl.oauthbearer.jwks.endpoint.url=file:${keys}`,
+    'sasl.oauthbearer.expected.issuer=me',
+    'sasl.oauthbearer.expected.audience=kafka',
+  ];
+  const check = () => run(['config', 'check', fileOf(directory, lines.join('\n'))]);
+  const missing = await check();
+  deepEqual(missing.request, { kind: 'end', exitCode: 0 });
+  match(missing.complained, /^warning: a start here would fail.* OAUTHBEARER: .*keys\.json/);
+  writeFileSync(keys, '{"keys":[]}');
+  equal((await check()).complained, '');
+});
