@@ -3,7 +3,7 @@ import { beforeChange } from '../../admin/admin_error.ts';
 import type { ScramUser } from '../../admin/shapes/users.ts';
 import { nameWarnings } from '../../admin/user_words.ts';
 import { deleteUser, existingUser, findUser, listUsers, setPassword, userExists } from '../../admin/users.ts';
-import { visibleText } from '../../base/visible_text.ts';
+import { quotedIfPadded, visibleText } from '../../base/visible_text.ts';
 import { passwordWarnings } from '../../config/slips.ts';
 import { addClientOptions, type ParsedClientOptions } from '../common/client_arguments.ts';
 import { addYesOption, withCluster } from '../common/cluster_command.ts';
@@ -76,7 +76,7 @@ const PERMISSION = 'Alter on the cluster';
 const PASSWORD_ADVICE = 'the command asks for the password, or reads it from standard input or --password-file';
 
 const COLUMNS: readonly Column<ScramUser>[] = [
-  ['user', ({ name }) => name],
+  ['user', ({ name }) => quotedIfPadded(name)],
   ['mechanisms', ({ credentials }) => credentials.map(({ mechanism }) => mechanism)],
   ['iterations', ({ credentials }) => credentials.map(({ iterations }) => iterations)],
 ];

@@ -8,6 +8,7 @@ import { areMembersWithheld } from '../../admin/member_words.ts';
 import { existingTopics, partitionName } from '../../admin/partitions.ts';
 import type { Page } from '../../admin/shapes/common.ts';
 import type { GroupDetail } from '../../admin/shapes/groups.ts';
+import { quotedIfPadded } from '../../base/visible_text.ts';
 import { interval, single, wholeNumber } from '../common/argument_parsers.ts';
 import { addClientOptions, type ParsedClientOptions } from '../common/client_arguments.ts';
 import { withCluster, type Report } from '../common/cluster_command.ts';
@@ -117,7 +118,7 @@ function offsetsText(topic: string | undefined): string {
 function partitionsText(groups: readonly GroupDetail[], topic: string | undefined): string {
   const rows = groups.flatMap(({ id, partitions }) => partitions.map((one) => ({ id, ...one })));
   const none = topic === undefined ? NO_OFFSETS : `No named group reads ${topic}.`;
-  return listing(rows, [['group', ({ id }) => id], ...PARTITION_COLUMNS], none);
+  return listing(rows, [['group', ({ id }) => quotedIfPadded(id)], ...PARTITION_COLUMNS], none);
 }
 
 /** Names the groups that have no row in a table of others. A reader would take them for groups without lag. */
@@ -136,7 +137,7 @@ function totalsText(groups: readonly GroupDetail[], topic: string | undefined): 
 }
 
 const TOTAL_COLUMNS: readonly Column<GroupDetail>[] = [
-  ['group', ({ id }) => id],
+  ['group', ({ id }) => quotedIfPadded(id)],
   ['state', ({ state }) => state],
   ['members', (group) => (areMembersWithheld(group) ? null : group.members.length), 'right'],
   ['partitions', ({ partitions }) => partitions.length],

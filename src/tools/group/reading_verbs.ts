@@ -5,6 +5,7 @@ import { existingGroup, listGroups, groupWarnings } from '../../admin/groups.ts'
 import { GroupSurvey } from '../../admin/lag/group_survey.ts';
 import { stateWarnings } from '../../admin/member_words.ts';
 import type { ListedGroup } from '../../admin/shapes/groups.ts';
+import { quotedIfPadded } from '../../base/visible_text.ts';
 import { addClientOptions, type ParsedClientOptions } from '../common/client_arguments.ts';
 import { withCluster } from '../common/cluster_command.ts';
 import { configsText } from '../common/config_command.ts';
@@ -80,7 +81,7 @@ Unless the group is classic, "progress" says how far each member has come:
 const TYPES = ['classic', 'consumer', 'streams', 'share'];
 const STATES = ['Stable', 'Empty', 'PreparingRebalance', 'CompletingRebalance', 'Assigning', 'Reconciling', 'NotReady'];
 const COLUMNS: readonly Column<ListedGroup>[] = [
-  ['group', ({ id }) => id],
+  ['group', ({ id }) => quotedIfPadded(id)],
   ['state', ({ state }) => state],
   ['type', ({ type }) => type],
   ['protocol', ({ protocolType }) => protocolType],

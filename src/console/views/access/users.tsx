@@ -2,6 +2,7 @@ import type { VNode } from 'preact';
 
 import type { ScramUser } from '../../../admin/shapes/users.ts';
 import { reservedNameWarning } from '../../../admin/user_words.ts';
+import { quotedIfPadded } from '../../../base/visible_text.ts';
 import { Change } from '../../parts/change.tsx';
 import { Opens } from '../../parts/dialog.tsx';
 import { Field, useForm } from '../../parts/fields.tsx';
@@ -33,7 +34,7 @@ export function Users(): VNode {
 }
 
 const COLUMNS: Column<ScramUser>[] = [
-  { title: 'User', sort: 'name', cell: ({ name }) => <Name of={name} /> },
+  { title: 'User', sort: 'name', cell: ({ name }) => <Name of={quotedIfPadded(name)} /> },
   { title: 'Mechanisms', cell: ({ credentials }) => credentials.map(({ mechanism }) => <Badge>{mechanism}</Badge>) },
   {
     title: 'Rights',
