@@ -109,6 +109,7 @@ const clusterSuites = select(
   ...[
     'brokers',
     'cluster',
+    'empty_leaders',
     'forming',
     'members',
     'operations',

@@ -1,5 +1,6 @@
 import { assignmentBugs } from '../assignment/planted_bugs.ts';
 import { electionBugs } from '../elections/planted_bugs.ts';
+import { emptyLeaderBugs } from '../empty_leaders/planted_bugs.ts';
 import { operationsBugs } from '../operations/planted_bugs.ts';
 import { acknowledgedBeforeSynced } from './acknowledged_before_synced.ts';
 import { acknowledgedBeforeWritten } from './acknowledged_before_written.ts';
@@ -96,6 +97,7 @@ export const allPlantedBugs: readonly PlantedBug[] = [
   ...transactionBugs,
   ...stallBugs,
   ...operationsBugs,
+  ...emptyLeaderBugs,
   ...securityBugs,
 ];
 

@@ -6,6 +6,7 @@ import { clusterSuite } from './cluster.ts';
 import { compactionSuite } from './compaction.ts';
 import { consensusSuite } from './consensus.ts';
 import { electionsSuite } from '../elections/suite.ts';
+import { emptyLeadersSuite } from '../empty_leaders/suite.ts';
 import { formingSuite } from './forming.ts';
 import { formatSuite } from './format.ts';
 import { groupsSuite } from './groups.ts';
@@ -46,6 +47,7 @@ export const allSuites: readonly Suite[] = [
   transactionsSuite,
   stallsSuite,
   operationsSuite,
+  emptyLeadersSuite,
   securitySuite,
   nodeSuite,
   powerSuite,
