@@ -63,10 +63,16 @@ function remarkOnSuperUser(user: string): string | null {
     return 'has a principal that nobody has; write User:NAME, with this case and no space';
   }
   if (/,\s*User:/.test(user)) return 'has a comma between two users, which makes them one name; use a semicolon';
+  if (/\sUser:/.test(user)) return 'has a space between two users, which makes them one name; use a semicolon';
   if (/^[^=]*\*/.test(user)) return 'has a *, which is no wildcard here; name each user';
   if (user.startsWith('User:User:')) return 'has a second User:, which counts as a part of the name; leave it out';
+  if (UNESCAPED_COMMA.test(user)) {
+    return 'has a comma inside a value of a subject; write a backslash before it, or two in a properties file';
+  }
   const mistake = subjectMistake(user) ?? realmMistake(user) ?? (user.startsWith('User:cn=') ? LOWER_CASE : null);
   return mistake === null ? null : `has a principal that ${mistake}`;
 }
 
 const LOWER_CASE = 'matches a certificate only if a mapping rule gives that name; a subject has CN= in capitals';
+/** A subject with a comma that no attribute follows. A properties file drops a single backslash before a comma. */
+const UNESCAPED_COMMA = /^User:[A-Z]+=.*[^\\],[^=,]*(?:,|$)/;

@@ -107,10 +107,13 @@ test('each super user that is not who it seems to be causes a warning', () => {
     ['User:*', /no wildcard/],
     ['User:User:a', /second User:/],
     ['User:cn=a,o=b', /in capitals/],
+    ['User:a User:b', /space between two users/],
+    [String.raw`User:CN=a,O=Acme\, Inc.,C=US`, /comma inside a value/],
     ['User:kafka/host@EXAMPLE.COM', /never has a realm/],
   ] as const) {
     match(warningsOf(AUTHORIZER, `super.users=User:admin;${user}`), advice);
     match(warningsOf(AUTHORIZER, `super.users=user:admin;${user}`), advice);
   }
   equal(warningsOf(AUTHORIZER, 'super.users=User:a@example.com;User:CN=*.example.com'), '');
+  equal(warningsOf(AUTHORIZER, String.raw`super.users=User:CN=Doe\\, John,O=Acme\\, Inc.;User:Doe, John`), '');
 });
