@@ -239,15 +239,16 @@ export class CertificateKeeper implements OwnCertificate {
   }
 
   /**
-   * Refuses a certificate that is not valid now or ends much sooner than the present one, as long as the renewal can wait a
-   * day. A controller issues such a certificate if its clock has jumped. With it, this node could not vote after a restart.
+   * Refuses a certificate that is not valid now, or that ends soon and before the present one, as long as the renewal can wait
+   * a day. A controller issues such a certificate if its clock has jumped. With it, this node could not vote after a restart.
    */
   #keepingValid(question: CertificateQuestion): CertificateQuestion {
     return async (controller, wish) => {
       const issued = await question(controller, wish);
       if ('why' in issued || !this.#canWaitDay) return issued;
       const offered = certificatesIn(issued.certificate)[0]!;
-      if (isValidNow(offered) && offered.validToDate.getTime() >= this.#expiryMs - CLOCK_SKEW_MS_MAX) return issued;
+      const endMsMin = Math.min(this.#expiryMs - CLOCK_SKEW_MS_MAX, this.#ports.clock.wallMs() + LONG_ENOUGH_MS);
+      if (isValidNow(offered) && offered.validToDate.getTime() >= endMsMin) return issued;
       const why = 'issues a certificate that is not valid now or expires too soon; compare the clocks of the nodes';
       return { why, isRefusal: false };
     };
@@ -285,6 +286,8 @@ const DAY_MS = 86_400_000;
 const CLOCK_SKEW_MS_MAX = DAY_MS;
 /** A certificate with less time left is as good as none. */
 const LEFT_MS_MIN = 600_000;
+/** A renewal with this much time left may end before the present certificate, which a controller with a slow clock refuses. */
+const LONG_ENOUGH_MS = 30 * DAY_MS;
 const CHECK_MS = 60_000;
 const RETRY_MS = 1000;
 const RETRY_MS_MAX = 60_000;

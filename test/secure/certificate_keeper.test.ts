@@ -354,7 +354,8 @@ test('a node without the secret keeps its valid certificate if the clock of the 
     return files.read()!;
   };
   const wrong = [await issueAt(3 * DAY_MS), await issueAt(-100 * DAY_MS), await issueAt(HOUR_MS - CERTIFICATE_MS)];
-  const right = await issueAt(HOUR_MS);
+  // A controller that is days behind takes the present certificate for one that is not valid yet.
+  const behind = await issueAt(-3 * DAY_MS);
   const own = await issueAt(0);
   seed.setSecureContext({ key: own.key, cert: own.certificate });
   await start();
@@ -363,7 +364,7 @@ test('a node without the secret keeps its valid certificate if the clock of the 
     await fire();
     equal(files.read()?.certificate, own.certificate);
   }
-  offered = right.certificate;
+  offered = behind.certificate;
   await fire();
   ok(readFileSync(files.nodePath, 'utf8').endsWith(offered));
 });
