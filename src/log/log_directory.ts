@@ -1,6 +1,8 @@
-import type { Disk } from '../port/disk.ts';
+import type { Disk, File } from '../port/disk.ts';
 import { DiskError } from '../port/disk.ts';
 import type { Kernels } from '../port/kernels.ts';
+import { HEADER_UP_TO_MAGIC, magicOf, sizeOf } from '../protocol/record_batch.ts';
+import { minimumBatchBytes } from './batch_header.ts';
 import { readOffsetCheckpoint } from './checkpoint_file.ts';
 import type { OffsetCheckpointName, PartitionOffsets } from './checkpoint_file.ts';
 import { parseDirectoryName } from './directory_name.ts';
@@ -50,8 +52,8 @@ export function fileNames(disk: Disk, directory: string): string[] | DiskError {
   return entries.filter(({ isDirectory }) => !isDirectory).map(({ name }) => name);
 }
 
-/** Returns where a log ends if none of its segments has a byte. Null if one has, or cannot be read. Blocks. */
-export function endOfEmptyLog(disk: Disk, directory: string): number | null {
+/** Returns where a log ends if its recovery will keep no batch. Null if it may keep one, or a segment cannot be read. Blocks. */
+export function endOfEmptyLog(disk: Disk, directory: string, recoveryPoint: number): number | null {
   const names = fileNames(disk, directory);
   if (names instanceof DiskError) return null;
   let end = 0;
@@ -62,11 +64,22 @@ export function endOfEmptyLog(disk: Disk, directory: string): number | null {
     const file = disk.open(`${directory}/${name}`, 'read');
     if (file instanceof DiskError) return null;
     const size = file.size();
+    // Below the recovery point, damage takes the log offline, and nothing is cut off.
+    const isEmpty =
+      size === 0 || (typeof size === 'number' && baseOffset >= recoveryPoint && isFirstBatchTorn(file, size));
     file.close();
-    if (size !== 0) return null;
+    if (!isEmpty) return null;
     end = Math.max(end, baseOffset);
   }
   return end;
+}
+
+/** Whether a segment begins with no whole batch. A power failure can keep the length of a file, and leave zeros in it. */
+function isFirstBatchTorn(file: File, fileBytes: number): boolean {
+  const header = new Uint8Array(HEADER_UP_TO_MAGIC);
+  if (file.read(header, 0, header.length, 0) instanceof DiskError) return false;
+  const view = new DataView(header.buffer);
+  return sizeOf(view, 0) < minimumBatchBytes(magicOf(view, 0)) || sizeOf(view, 0) > fileBytes;
 }
 
 /** Contents of a log directory's checkpoints. */

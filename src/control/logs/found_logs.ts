@@ -91,13 +91,13 @@ export class FoundLogs {
   }
 
   /**
-   * Whether a taken log had committed records, and has no byte left after a crash. Its recovery would not notice that
+   * Whether a taken log had committed records, and has no batch left after a crash. Its recovery would not notice that
    * unless they were known to be on stable storage. Blocks.
    */
   isEmptied(name: string): boolean {
     const log = this.#crashed.get(name);
     if (log === undefined || log.highWatermark <= log.logStartOffset) return false;
-    const end = endOfEmptyLog(this.#ports.disk, `${this.#paths[log.directory]!}/${name}`);
+    const end = endOfEmptyLog(this.#ports.disk, `${this.#paths[log.directory]!}/${name}`, log.recoveryPoint);
     return end !== null && end < log.highWatermark;
   }
 

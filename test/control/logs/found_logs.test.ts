@@ -8,6 +8,7 @@ import { readPartitionCheckpoints } from '../../../src/log/log_directory.ts';
 import { writePartitionMetadata } from '../../../src/log/partition_metadata.ts';
 import { segmentFileName } from '../../../src/log/segment_names.ts';
 import type { LogDirs, PlacedLog } from '../../../src/log-dirs/log_dirs.ts';
+import { CURRENT_MAGIC, LENGTH_AT, LOG_OVERHEAD, MAGIC_AT } from '../../../src/protocol/record_batch.ts';
 import { LogMachine } from '../../log/log_machine.ts';
 import { simKernels } from '../../simulation/ports/sim_kernels.ts';
 import { SimLog } from '../../simulation/ports/sim_log.ts';
@@ -211,6 +212,27 @@ test("I12: if the start cannot read the cleaner's checkpoint, it stays and may l
   assert.equal(logs.mayBeListed(0, 't-0'), true);
   assert.match(String(withNewLog.forgetOthers(new Set(['t-0']))), /ENFILE/);
   assert.deepEqual([...readPartitionCheckpoints(one.disk, simKernels, '/data').cleanedOffsets], [['t-0', 60]]);
+});
+
+test('I1: a log counts as emptied if a crash has left only zeros or a torn first batch', () => {
+  const isEmptied = (bytes: Uint8Array, baseOffset = 70): boolean => {
+    const { machine: one, found } = machine();
+    const offsets = new Map([['t-0', 100]]);
+    assert.equal(writeOffsetCheckpoint(one.disk, simKernels, '/data', 'replication-offset-checkpoint', offsets), null);
+    one.disk.makeDirectory('/data/t-0');
+    one.put(`/data/t-0/${segmentFileName(baseOffset, '.log')}`, bytes);
+    const logs = found(false);
+    logs.take('t-0', TOPIC);
+    return logs.isEmptied('t-0');
+  };
+  const batch = new Uint8Array(100);
+  new DataView(batch.buffer).setInt32(LENGTH_AT, batch.length - LOG_OVERHEAD);
+  batch[MAGIC_AT] = CURRENT_MAGIC;
+  assert.equal(isEmptied(new Uint8Array(4096)), true);
+  assert.equal(isEmptied(batch.subarray(0, 5)), true);
+  assert.equal(isEmptied(batch.subarray(0, 99)), true);
+  assert.equal(isEmptied(batch), false);
+  assert.equal(isEmptied(new Uint8Array(4096), 30), false, 'its owner finds damage below its recovery point');
 });
 
 test('a log counts as emptied if a crash has left no byte of its committed records', () => {
