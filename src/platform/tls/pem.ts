@@ -91,7 +91,7 @@ export function withLines(label: string, body: string): string {
 
 /** OpenSSL's traditional format names the cipher and the initialization vector of a key in a header before it. */
 function partsOf(body: string): { readonly encryption: string | null; readonly base64: string } {
-  const header = /DEK-Info: *([\w-]+,(?:[0-9A-F]{16}){1,2})/.exec(body);
+  const header = /DEK-Info: *([\w-]+,(?:[0-9A-Fa-f]{16}){1,2})/.exec(body);
   const base64 = body.slice(header === null ? 0 : header.index + header[0].length).replace(/\s+/g, '');
   return { encryption: header?.[1] ?? null, base64 };
 }

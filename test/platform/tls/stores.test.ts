@@ -204,6 +204,13 @@ test('a key in PKCS #8 can have the traditional encryption', async () => {
   assert.equal(read(String(longer), KEY), 'ca');
 });
 
+test('the initialization vector of a traditional key can be in lower case, as Go writes it', async () => {
+  const { key, certificate } = await createAuthority({ subject: 'CN=ca', validDays: 1 });
+  const written = withDekInfo('EC PRIVATE KEY', createPrivateKey(key).export({ format: 'der', type: 'sec1' }));
+  const pemKey = written.replace('AB'.repeat(16), 'ab'.repeat(16));
+  assert.equal(chains({ pemKey, pemChain: certificate, keyPassword: KEY }), 'ca');
+});
+
 test('a store whose password takes too many iterations is refused before the first', (t) => {
   const [bytes, threeMillion, sixMillion] = [value('04', '00'.repeat(16)), '02032dc6c0', '02035b8d80'];
   const pbes2 = (derivation: string, ...numbers: string[]): string =>
