@@ -117,8 +117,10 @@ async function startIn(
     hosts.map((one) => one || hostname()),
   );
   for (const warning of security.warnings) warn(warning);
+  const directoryKey = ['log.dirs', 'log.dir'].find((key) => given.some(({ name }) => name === key));
   const defaults = {
-    'log.dirs': directory,
+    // `log.dirs` would override the user's `log.dir`, and `stop` would then remove the records with the temporary directory.
+    'log.dirs': directoryKey === undefined ? directory : undefined,
     'millrace.shards': options.shards ?? 1,
     'millrace.http.listener': '',
     listeners: `${security.protocol}://${addressText({ host, port: options.port ?? 0 })}`,
@@ -136,7 +138,7 @@ async function startIn(
   for (const warning of resolved.warnings) warn(warning);
   const config = resolved.node;
   if (config === null) throw new Error(resolved.errors.join('; '));
-  const directoryOption = given.some(({ name }) => name === 'log.dirs') ? 'log.dirs in config' : 'dataDirectory';
+  const directoryOption = directoryKey === undefined ? 'dataDirectory' : `${directoryKey} in config`;
   const node = await startEmbeddedNode({ config, hasLog: typeof options.log === 'function' }, write).catch(
     (error: unknown) => throwForProgram(error, directoryOption),
   );

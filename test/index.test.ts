@@ -94,6 +94,18 @@ test('the advice for an unusable directory names the option of the call', async 
   await assert.rejects(startBroker({ config: { 'log.dirs': dataDirectory } }), /with log\.dirs in config\.$/);
 });
 
+test('log.dir chooses the directory, and stop keeps it', async () => {
+  const directory = await mkdtemp(join(tmpdir(), 'millrace-kept-'));
+  try {
+    const broker = await startBroker({ config: { 'log.dir': directory } });
+    await broker.stop();
+    assert.equal(broker.dataDirectory, directory);
+    assert.ok(existsSync(join(directory, 'meta.properties')));
+  } finally {
+    await rm(directory, { recursive: true });
+  }
+});
+
 test('misspelled configs and options are reported', async () => {
   const lines: string[] = [];
   const log = (line: string): void => void lines.push(line);
