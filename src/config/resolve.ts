@@ -5,7 +5,7 @@ import { adviceForFileKey, ignoredVariables, readEnvironment, withStoresOfImage 
 import { HTTP_LISTENER } from './http_config.ts';
 import { addImageDirectory, addImageListeners, asLinesOfFile, checkDefaultFile, imageRootOf } from './image.ts';
 import { jaasFileOf } from './jaas.ts';
-import { findNodeKey, NODE_KEYS } from './keys.ts';
+import { findNodeKey, findTopicConfig, NODE_KEYS } from './keys.ts';
 import { STORED_KEYS } from './keys/replication.ts';
 import { findBrokerKey, isLoginKey, isTlsOrLoginKey, readListenerKey, type ListenerKey } from './listener_keys.ts';
 import { checkLockOut } from './lock_out.ts';
@@ -355,7 +355,7 @@ function warnUnknown(
     /^listener\.name\.[^.]+\.(?:(?:plain|scram-sha-\d+|oauthbearer|gssapi)\.)?/.exec(entry.name.toLowerCase())?.[0] ??
     '';
   const names = NODE_KEYS.map((key) => key.name);
-  const nearest = search(entry.name.slice(prefix.length), names);
+  const nearest = findTopicConfig(entry.name)?.synonyms[0] ?? search(entry.name.slice(prefix.length), names);
   const variable = officialVariable(entry.origin.place, listenerNames);
   const advice =
     adviceForFileKey(entry.name, entry.origin.kind === 'environment' ? (variable ?? entry.origin.place) : null) ??

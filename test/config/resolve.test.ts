@@ -564,3 +564,8 @@ test('a long common prefix does not make another key similar, and words that wer
     undefined,
   ]);
 });
+
+test('the config of a topic leads to the config of a broker that is its default', () => {
+  match(resolveFile('max.message.bytes=5000000').warnings[0]!, /did you mean message\.max\.bytes\?$/);
+  match(resolveFile('segment.ms=60000').warnings[0]!, /did you mean log\.roll\.ms\?$/);
+});
