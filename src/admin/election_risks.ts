@@ -41,4 +41,5 @@ export async function sizesIfKnown(
 }
 
 const NO_SIZES =
-  'no broker has told the size of a replica, so an empty one may win; sizes need Describe on the cluster';
+  'no broker has told the size of a replica, so an empty one may win; ' +
+  'the replicas are down or silent, or this user lacks Describe on the cluster';

@@ -28,6 +28,6 @@ test('warns if only empty replicas answer', () => {
 });
 
 test('says if no size is known', () => {
-  match(risksOf(null, null).join(), /^no broker has told the size of a replica/);
+  match(risksOf(null, null).join(), /^no broker has told the size of a replica.* down or silent, or this user/);
   deepEqual(electionRisks([], { bytesOf: () => null }), []);
 });
