@@ -219,6 +219,8 @@ describe('groups and transactions', { timeout: 2 * hangLimitMs }, () => {
     const warning = /warning: group undecided has pending offsets in orders-0,/;
     await user.expect('group describe undecided', warning);
     await user.expect('group reset undecided --to-latest --dry-run', warning);
+    await user.expect('group reset successor --to-group undecided --dry-run', warning);
+    await user.expect('group reset undecided --to-latest --dry-run -o json', /"warnings":\[.*has pending offsets/);
     for (const options of ['', ' -t orders']) await user.refuses(`group delete undecided${options}`, warning);
     await producer.end(roles, false);
     while ((await producer.state(roles)) !== 'CompleteAbort') await sleep(10);
