@@ -59,7 +59,7 @@ async function allGroups(cluster: ClusterClient, survey: GroupSurvey): Promise<P
   return { ...described, missing: distinctNodes(listed.missing, described.missing) };
 }
 
-function reportOf(
+export function reportOf(
   { items: all, missing }: Page<GroupDetail>,
   isNamed: boolean,
   { topic, failAbove = Infinity }: LagOptions,
@@ -80,7 +80,8 @@ function reportOf(
       `no lag is known: no group has ${offsetsText(topic)}, or this user lacks Describe on the groups or their topics`,
     );
   }
-  const text = isNamed ? partitionsText(items, topic) : totalsText(items, topic);
+  const none = emptyText(all, isNamed, topic);
+  const text = isNamed ? partitionsText(items, none) : totalsText(items, none);
   return {
     text: items.length === 0 && missing.length > 0 ? '' : text,
     facts: { items, total: items.length, missing },
@@ -115,9 +116,17 @@ function offsetsText(topic: string | undefined): string {
   return topic === undefined ? 'offsets' : `offsets in topic ${topic}`;
 }
 
-function partitionsText(groups: readonly GroupDetail[], topic: string | undefined): string {
+/** Stands in for a table without rows. */
+function emptyText(groups: readonly GroupDetail[], isNamed: boolean, topic: string | undefined): string {
+  if (topic === undefined) return isNamed ? NO_OFFSETS : NO_GROUPS;
+  const subject = isNamed ? 'No named group' : 'No group';
+  return groups.some((group) => areMembersWithheld(group) && group.state !== 'Empty')
+    ? `${subject} has offsets in ${topic}. Members that you may not see can still be reading it.`
+    : `${subject} reads ${topic}.`;
+}
+
+function partitionsText(groups: readonly GroupDetail[], none: string): string {
   const rows = groups.flatMap(({ id, partitions }) => partitions.map((one) => ({ id, ...one })));
-  const none = topic === undefined ? NO_OFFSETS : `No named group reads ${topic}.`;
   return listing(rows, [['group', ({ id }) => quotedIfPadded(id)], ...PARTITION_COLUMNS], none);
 }
 
@@ -131,9 +140,9 @@ function rowlessText(groups: readonly GroupDetail[], topic: string | undefined):
     .join('');
 }
 
-function totalsText(groups: readonly GroupDetail[], topic: string | undefined): string {
+function totalsText(groups: readonly GroupDetail[], none: string): string {
   const worstFirst = groups.toSorted((one, other) => (other.lagRecords ?? -1) - (one.lagRecords ?? -1));
-  return listing(worstFirst, TOTAL_COLUMNS, topic === undefined ? NO_GROUPS : `No group reads ${topic}.`);
+  return listing(worstFirst, TOTAL_COLUMNS, none);
 }
 
 const TOTAL_COLUMNS: readonly Column<GroupDetail>[] = [
