@@ -1,8 +1,10 @@
 /**
  * Returns the candidate that is most similar to a misspelled name, or null if more than a third of the letters differ
  * in all of them. An insertion, a deletion, a replacement or a swap of two neighbours counts as one difference.
- * The name of a time never leads to that of a size, nor the other way round. If no candidate is similar, a name of three or
- * more words leads to the shortest one from which it has left out up to two words.
+ * The name of a time never leads to that of a size, nor the other way round.
+ *
+ * A long common prefix does not make two names similar. If no candidate is similar and the name has three or more words, the
+ * result is the shortest candidate that has all those words and at most two others.
  */
 export function nearestName(written: string, candidates: Iterable<string>): string | null {
   const text = written.toLowerCase();
@@ -16,7 +18,7 @@ export function nearestName(written: string, candidates: Iterable<string>): stri
     if (candidate.length < (longer?.length ?? Infinity) && leavesOutWords(words, candidate)) longer = candidate;
     if (Math.abs(candidate.length - text.length) >= bestDistance) continue;
     const distance = editDistance(text, candidate.toLowerCase());
-    // Two units have few letters in common, so a time or a size needs only the similar whole.
+    // `hasOtherWords` would reject another unit, such as `ms` for `days`, so it does not apply to times and sizes.
     if (distance < bestDistance && (unfit !== null || !hasOtherWords(words, candidate.toLowerCase(), distance))) {
       best = candidate;
       bestDistance = distance;
@@ -25,6 +27,7 @@ export function nearestName(written: string, candidates: Iterable<string>): stri
   return best ?? longer;
 }
 
+/** Whether the candidate has all these words in their order, and at most two others. False for fewer than three words. */
 function leavesOutWords(words: readonly string[], candidate: string): boolean {
   if (words.length < 3) return false;
   const all = candidate.split('.');
@@ -41,8 +44,8 @@ function hasOtherWords(words: readonly string[], candidate: string, distance: nu
   return !lengths.includes(0) && distance > Math.ceil(Math.max(...lengths) / 2);
 }
 
-const OF_TIME = /\.(?:ms|(?:sec|second|minute|hour|day|week)s?)$/;
-const OF_SIZE = /\.(?:bytes|[kmgt]i?b)$/;
+const OF_TIME = /\.(?:ms|time|(?:sec|second|minute|hour|day|week)s?)$/;
+const OF_SIZE = /\.(?:bytes|size|[kmgt]i?b)$/;
 
 /**
  * Returns the end of a sentence about an unknown config. It names a unit that the user has not written: whoever changes
