@@ -3,7 +3,7 @@ import type { MetadataResponse } from '../protocol/schema/03_metadata.ts';
 import { AdminError, orFailure, type Permission } from './admin_error.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { existingTopics, hasId, type TopicMetadata } from './partitions.ts';
-import { untilSilent } from './witnesses.ts';
+import { untilSilent } from './silence.ts';
 
 /**
  * Like `existingTopics`, but waits while another broker has another id, more partitions or a newer leader for a topic. Metadata

@@ -27,7 +27,7 @@ import {
 import { parseTrail, type EpochEnd } from './read_position.ts';
 import type { GroupOffsets } from './shapes/groups.ts';
 import type { TopicPartition } from './shapes/topics.ts';
-import { hintsFrom } from './witnesses.ts';
+import { optionalWarnings } from './silence.ts';
 
 export interface CommittedOffset extends TopicPartition {
   /** As the client has sent it, so it can be negative. See `isPosition`. */
@@ -120,13 +120,13 @@ export function mayHideOffsets(cluster: ClusterClient, id: string): Promise<bool
   return atCoordinator(cluster, 'group', id, (nodeId) => mayHideTopics(cluster, nodeId));
 }
 
-/** Warns if an open transaction has committed offsets of a group in some of these partitions (KIP-447). */
+/** Warns if a group has offsets in these partitions that wait for the end of a transaction (KIP-447). */
 export function pendingWarnings(
   cluster: ClusterClient,
   id: string,
   partitions: readonly TopicPartition[],
 ): Promise<string[]> {
-  return hintsFrom(cluster, async (fork) => {
+  return optionalWarnings(cluster, async (fork) => {
     if (partitions.length === 0) return [];
     const topics = byTopic(partitions, ({ partition }) => partition).map((one) => ({
       name: one.name,
@@ -141,7 +141,7 @@ export function pendingWarnings(
     );
     if (pending.length === 0) return [];
     return [
-      `group ${id} has pending offsets in ${partitionsText(pending)}, which are not shown; ` +
+      `${groupPhrase(id)} has pending offsets in ${partitionsText(pending)}, which are not shown; ` +
         "'millrace transaction list --open' lists the transactions that have yet to end",
     ];
   });
@@ -184,7 +184,7 @@ export async function setOffsets(cluster: ClusterClient, { id, offsets }: GroupO
 
 /** Warns of offsets that their logs have not reached. Brokers accept any offset. */
 export function outOfRangeWarnings(cluster: ClusterClient, { offsets }: GroupOffsets): Promise<string[]> {
-  return hintsFrom(cluster, async (fork) => {
+  return optionalWarnings(cluster, async (fork) => {
     const { offsets: ends } = await listOffsets(fork, offsets, 'latest');
     const beyond = offsets.filter(({ offset }, at) => offset > (ends[at]!.offset ?? Infinity));
     if (beyond.length === 0) return [];

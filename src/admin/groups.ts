@@ -9,7 +9,7 @@ import { wholePage } from './lists.ts';
 import { groupPhrase } from './member_words.ts';
 import type { Page } from './shapes/common.ts';
 import type { ListedGroup } from './shapes/groups.ts';
-import { hintsFrom } from './witnesses.ts';
+import { optionalWarnings } from './silence.ts';
 
 /** Returns the groups that the user may see, in the order of their ids. */
 export async function listGroups(cluster: ClusterClient): Promise<Page<ListedGroup>> {
@@ -20,7 +20,8 @@ export async function listGroups(cluster: ClusterClient): Promise<Page<ListedGro
 /**
  * Returns a group with its members, or null if it does not exist.
  *
- * @param needsMembers whether to reject if a broker withholds the members, because the user may not describe one of their topics
+ * @param needsMembers false to accept a group without its members. A broker withholds them if the user may not describe one of
+ *   their topics.
  */
 export function findGroup(
   cluster: ClusterClient,
@@ -59,7 +60,7 @@ export async function existingGroup(
  * @param configs the names of configs that were set. Those for another type of group get a warning too.
  */
 export function groupWarnings(cluster: ClusterClient, id: string, configs: readonly string[] = []): Promise<string[]> {
-  return hintsFrom(cluster, async (fork) => {
+  return optionalWarnings(cluster, async (fork) => {
     const listed = await listGroups(fork);
     const group = listed.items.find((one) => one.id === id);
     if (group !== undefined) return typeWarnings(group, configs);

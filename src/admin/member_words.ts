@@ -1,4 +1,4 @@
-/** What the commands and the console say about a group that the broker assigns, and about its members. */
+/** What the commands and the console say about a group and its members. */
 import type { GroupDetail, GroupMember, ListedGroup, Tasks, TopicPartitions } from './shapes/groups.ts';
 
 /** Names a group in a sentence. An empty id, which an unset variable yields, would leave only a gap. */

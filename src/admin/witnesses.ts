@@ -3,6 +3,7 @@ import type { MetadataResponse } from '../protocol/schema/03_metadata.ts';
 import { AdminError, orFailure } from './admin_error.ts';
 import { DESCRIBE_CLUSTER } from './brokers.ts';
 import type { ClusterClient } from './cluster_client.ts';
+import { untilSilent } from './silence.ts';
 
 type Brokers = MetadataResponse['brokers'];
 
@@ -122,23 +123,5 @@ export class Witnesses {
   }
 }
 
-/** Waits until brokers that have not responded count as silent. TLS and a login take many round trips, so each restarts the wait. */
-export async function untilSilent(cluster: ClusterClient): Promise<void> {
-  for (let leftMs = SILENCE_MS; leftMs > 0; leftMs = SILENCE_MS - cluster.sinceOpeningStepMs) {
-    await cluster.pause(Math.ceil(leftMs));
-  }
-}
-
-/** Returns the warnings that `find` comes up with, or none if it fails. A hint is not worth the whole timeout of a broker that hangs. */
-export async function hintsFrom(
-  cluster: ClusterClient,
-  find: (fork: ClusterClient) => Promise<string[]>,
-): Promise<string[]> {
-  using fork = cluster.fork();
-  const found = await orFailure(Promise.race([find(fork), untilSilent(fork)]));
-  return found === undefined || found instanceof AdminError ? [] : found;
-}
-
 const SAMPLE_TOPICS = 20;
 const ROUND_MS = 3000;
-const SILENCE_MS = 2000;
