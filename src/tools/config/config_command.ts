@@ -6,8 +6,10 @@ import { namesJaasFile } from '../../config/jaas.ts';
 import type { NodeConfig } from '../../config/node_config.ts';
 import { shownText } from '../../config/problems.ts';
 import type { ResolvedConfig } from '../../config/resolve.ts';
+import { kerberos } from '../../platform/kerberos/kerberos.ts';
+import { createOAuth } from '../../platform/oauth/oauth.ts';
+import { checkMechanismsOfNode } from '../../security/sasl/mechanisms.ts';
 import { commandPorts } from '../common/command_ports.ts';
-import { problemOfNodeLogins } from '../common/node_logins.ts';
 import type { Output } from '../common/output.ts';
 import { complainOf } from '../common/complaints.ts';
 import { loadConfig, type StartOptions, type Surroundings } from '../common/start_options.ts';
@@ -65,7 +67,7 @@ function warningsOfFiles(node: NodeConfig): string[] {
     const problem = tls.isFixed ? null : commandPorts().network.checkTls(tls);
     return problem === null ? [] : `a start here would fail at the listener ${tls.listener}: ${problem}`;
   });
-  const ofLogins = problemOfNodeLogins(node);
+  const ofLogins = checkMechanismsOfNode(node, { oauth: createOAuth(), kerberos });
   return ofLogins === null ? ofStores : [...ofStores, `a start here would fail, because ${ofLogins}`];
 }
 
