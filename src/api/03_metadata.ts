@@ -34,7 +34,8 @@ const BROKER_CHECK_MS = 20;
  * Metadata (3), versions 0 to 13: topic ids (KIP-516), authorized operations (KIP-430).
  *
  * Runs on the receiving shard, which reads its metadata image, the partition columns and the rows. A topic that is
- * created on first use is reported as unknown until the client asks again. Only a response without any broker waits.
+ * created on first use is reported as unknown until the client asks again. Only a response without any broker waits. If
+ * the node is cut off from the controllers, that wait ends with a closed connection.
  *
  * The list of all topics leaves out those that the client may not describe. A topic is created on first use only if the
  * client may create it, and the controller is asked in the name of the client.

@@ -55,8 +55,8 @@ interface Token {
 }
 
 /**
- * Space or a comment, a text in double or single quotes, a word, or any other character. Each repetition of a group takes
- * stack, so only escapes repeat one, and their number has a limit.
+ * Space or a comment, a text in double or single quotes, a word, or any other character. V8 uses stack for each
+ * repetition of a group. So a quoted text repeats its group once per escape, not per character, and has at most 500,000 escapes.
  */
 const TOKEN =
   /\s+|\/\/[^\r\n]*|\/\*[^]*?\*\/|"([^"\\\n]*(?:\\.[^"\\\n]*){0,500000})"|'([^'\\\n]*(?:\\.[^'\\\n]*){0,500000})'|([\w$*.\-\u00a0-\uffff]+)|([^])/g;

@@ -21,7 +21,10 @@ export function subjectMistake(principal: string): string | null {
   return null;
 }
 
-/** Does the same for a name as `klist` shows it. Capitals tell a realm from the domain of an email address. */
+/**
+ * Completes the same sentence if a name has a realm, as `klist` shows it. Otherwise returns null. Capitals tell a realm from the
+ * domain of an email address.
+ */
 export function realmMistake(name: string): string | null {
   if (!/^[^=@]+@[A-Z][A-Z\d._-]*$/.test(name)) return null;
   return "matches no Kerberos user, because a user's name never has a realm; by default, it is the part before / or @";

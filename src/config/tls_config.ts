@@ -194,7 +194,8 @@ function readStoreFile(
   if (path !== null) return { path, type, password };
   if (password === null) return null;
   const isInline = text(inlineKey) !== null;
-  // The password shows that a store was meant. Without a trust store, every public authority would be trusted.
+  // PEM ignores a password, unless no trust store is set at all. The password then shows that one was meant, and without it
+  // every public authority would be trusted.
   if (type === 'PEM' && (isInline || store === 'ssl.keystore')) return null;
   if (isInline) return new TlsProblem(`${store}.password`, `must not be set together with ${inlineKey}`);
   return lookup(`${store}.location`)?.trim() === ''

@@ -42,8 +42,8 @@ export async function eventStream(
 }
 
 /**
- * Returns a function that promises the outcome of `work`. Only its latest promise is settled. A pending promise keeps
- * everything that has waited for it, so a silent stream must not wait for `work` itself at each heartbeat.
+ * Returns a function that makes a new promise of the outcome of `work` at each call, and abandons the one before. A pending
+ * promise keeps all its callbacks in memory, so a silent stream would grow if each heartbeat waited for `work` itself.
  */
 function relay<Result>(work: Promise<Result>): () => Promise<Result> {
   let isSettled = false;

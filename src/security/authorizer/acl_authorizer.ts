@@ -212,7 +212,7 @@ const REMEMBERED_NAME_LENGTH_MAX = 1024;
 const CLIENT_BYTES = 1024;
 const NAME_BYTES = 64;
 
-/** Says why the rules of this node never ask an ACL that seems to change somebody's rights. Otherwise returns null. */
+/** Says why an ACL has no effect, if a rule of `AclAuthorizer` always decides before it. Otherwise returns null. */
 export function whyIneffective(
   { superUsers, nodePrincipal }: AuthorizerConfig,
   { principal, operation, permissionType }: Pick<Acl, 'principal' | 'operation' | 'permissionType'>,

@@ -52,7 +52,7 @@ export async function elect(
   if (isChange && election.type === 'unclean') {
     const topics = partitions.map(({ topic }) => topic);
     const seen = await existingTopics(cluster, topics);
-    // With `--yes` too, because nothing else records what the election has given up.
+    // `confirm` shows nothing with `--yes`, but only this text records what the election gives up.
     output.complain(text + risks.map(warningText).join(''));
     await confirm('Records that the new leaders lack will be lost for good. Elect them?');
     await checkSameTopics(cluster, seen);

@@ -11,7 +11,7 @@ import { partitionChangeRecord } from '../../../src/protocol/schema/metadata/par
 import type { Site } from '../operations/site.ts';
 import { replaceMethod } from '../planted/planted_bug.ts';
 
-/** Brokers cannot tell the program below `metadata.version` 3.7-IV0, where controllers do not register. */
+/** What the brokers take a controller for. It is unknown below `metadata.version` 3.7-IV0, where controllers do not register. */
 export type OlderProgram = 'Apache Kafka' | 'older Millrace' | 'unknown';
 
 /**

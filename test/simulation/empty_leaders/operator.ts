@@ -87,7 +87,7 @@ function livingReplicas({ fleet }: Site, { state }: Partition): Machine[] {
   return fleet.brokers.filter(({ isUp, nodeId }) => isUp && state.replicas.includes(nodeId));
 }
 
-/** Returns what `millrace cluster elect --unclean --dry-run` shows of a replica. */
+/** Reads the end of a replica from its disk. That is more exact than the sizes that `millrace cluster elect --unclean` shows. */
 function endOf({ node }: Machine, { name }: Partition): { epoch: number; offset: number } {
   const last = logDirs.flatMap((directory) => [...storedBatches(node.disk, `${directory}/${name}`)]).at(-1);
   if (last === undefined) return { epoch: -1, offset: 0 };

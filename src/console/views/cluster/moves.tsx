@@ -2,8 +2,8 @@
 import type { ComponentChildren as Children, VNode } from 'preact';
 
 import type {
-  ElectionOutcomes,
   CancelledMoves,
+  ElectionOutcomes,
   MoveGoal,
   MovePlan,
   PartitionChoice,
@@ -178,10 +178,7 @@ export function ElectLeaders({ topic, topicId }: Partial<SeenTopic>): VNode {
           },
         ]}
       />
-      <Warnings of={warnings.slice(0, RISKS_MAX)} />
-      <Warnings
-        of={warnings.length > RISKS_MAX ? ['further partitions have such risks; the command lists them all'] : []}
-      />
+      <Warnings of={warnings.length > RISKS_MAX ? [...warnings.slice(0, RISKS_MAX), FURTHER_RISKS] : warnings} />
     </>
   );
   async function run(shown: PartitionOutcomes): Promise<void> {
@@ -217,6 +214,7 @@ export function ElectLeaders({ topic, topicId }: Partial<SeenTopic>): VNode {
 }
 
 const RISKS_MAX = 10;
+const FURTHER_RISKS = 'further partitions have such risks; the command lists them all';
 const SIZES: Column<ElectionOutcomes['partitions'][number]> = {
   title: 'Size on each broker',
   cell: ({ sizes = [] }) => sizes.map(({ nodeId, sizeBytes }) => `${nodeId}: ${bytes(sizeBytes)}`).join(', '),
