@@ -240,7 +240,7 @@ export class ReplicaDirectories {
     return controller !== undefined && isKafka(controller);
   }
 
-  /** Whether this process is the active controller. During its start, the registration is still that of the former process. */
+  /** Whether this process is the active controller. Its registration cannot tell, because that may be of the former process. */
   get #isActiveController(): boolean {
     return this.#activeControllerId() === this.#config.nodeId;
   }

@@ -16,8 +16,8 @@ export function writingToOwnedLogs(
     if (replica?.identity.topic !== topic || replica.identity.partition !== partitionIndex) {
       return place.settle(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     }
-    // No transaction has records here, and Apache Kafka cannot load a transaction log with a marker. An error would not
-    // do: a producer can add such a partition to its transaction, which could then never end.
+    // No transaction has records here, and Apache Kafka cannot load a transaction log with a marker. The sender gets
+    // success, because a producer can add such a partition to its transaction, which could never end after an error.
     if (topic === TRANSACTIONS_TOPIC || topic === SHARE_STATE_TOPIC) return place.settle(ErrorCode.NONE);
     if (!coordinators().coordinates(topic)) return appends.appendMarker(slot, replica.rowEpoch, marker, place, 0);
     coordinators().writeMarker(slot, replica.rowEpoch, marker, (errorCode) => place.settle(errorCode));
