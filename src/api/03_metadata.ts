@@ -26,16 +26,13 @@ type PartitionResponse = ElementOf<TopicResponse['partitions']>;
 const BROKER_WAIT_MS = 25_000;
 /** For our own commands, which report that there is no broker, and for clients that do not name their software. */
 const SHORT_BROKER_WAIT_MS = 1000;
-/** A node that is cut off from the controllers learns of no broker, so its client had better ask another node. */
-const CUT_OFF_WAIT_MS = 3000;
 const BROKER_CHECK_MS = 20;
 
 /**
  * Metadata (3), versions 0 to 13: topic ids (KIP-516), authorized operations (KIP-430).
  *
  * Runs on the receiving shard, which reads its metadata image, the partition columns and the rows. A topic that is
- * created on first use is reported as unknown until the client asks again. Only a response without any broker waits. If
- * the node is cut off from the controllers, that wait ends with a closed connection.
+ * created on first use is reported as unknown until the client asks again. Only a response without any broker waits.
  *
  * The list of all topics leaves out those that the client may not describe. A topic is created on first use only if the
  * client may create it, and the controller is asked in the name of the client.
@@ -75,8 +72,7 @@ export class MetadataHandler implements ApiHandler {
     const topics = this.#asked(body, view);
     const unfenced = brokers.unfenced();
     if (unfenced.length === 0 && topics.length === 0 && host.nowMs < request.arrivalMs + brokerWaitMs(request)) {
-      const isCutOff = host.nowMs >= request.arrivalMs + CUT_OFF_WAIT_MS && !host.isMetadataFresh();
-      if (isCutOff || request.origin.closesWhenSent === true) return hangUp(request, host);
+      if (request.origin.closesWhenSent === true) return hangUp(request, host);
       this.#waiting.set(request, body);
       return host.expireAt(request, host.nowMs + BROKER_CHECK_MS);
     }

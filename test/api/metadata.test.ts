@@ -67,7 +67,6 @@ const led = (
   });
 
 interface Asked {
-  readonly isCutOff?: boolean;
   readonly version?: number;
   readonly listener?: number;
   /** State of this node's replica. */
@@ -97,7 +96,6 @@ function answer(
     software = '',
     delayMs = 0,
     isClosing = false,
-    isCutOff = false,
   }: Asked,
 ) {
   const { image, columns } = imageWithColumns(4);
@@ -134,7 +132,6 @@ function answer(
     },
     nowMs: 0,
     expireAt: (waiting: Request, atMs: number) => (waiting.deadlineMs = atMs),
-    isMetadataFresh: () => !isCutOff,
     complete: () => {},
     refuse: () => assert.fail('it is a request'),
   } as unknown as ApiHost;
@@ -202,13 +199,6 @@ suite('brokers in Metadata', () => {
     const closing = { software: 'librdkafka', delayMs: 2000, isClosing: true };
     assert.throws(() => answer([], closing), /closed without a response/);
     assert.equal(answer([], { ...closing, later: [broker(1, LISTENERS)] }).addresses.length, 1);
-  });
-
-  test('a node that is cut off closes the connection soon, so that the client asks another one', () => {
-    const cutOff = { software: 'kafka-python', isCutOff: true, later: [broker(1, LISTENERS)] };
-    assert.equal(answer([], { ...cutOff, delayMs: 2900 }).addresses.length, 1);
-    assert.throws(() => answer([], { ...cutOff, delayMs: 3100 }), /closed without a response/);
-    assert.deepEqual(answer([], { software: 'millrace', isCutOff: true }).addresses, []);
   });
 
   test('topics never come without a broker', () => {
