@@ -92,6 +92,10 @@ export class PeerConnection implements SocketEvents {
     return Math.min(connectMs, this.#deadlineMs());
   }
 
+  get versions(): ServedVersions | null {
+    return this.#versions;
+  }
+
   get channelBinding(): Uint8Array | null {
     return this.#socket?.tls?.channelBinding() ?? null;
   }

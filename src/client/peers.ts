@@ -129,6 +129,11 @@ export class Peers {
     return this.#nodes.get(nodeId)?.connection?.channelBinding ?? null;
   }
 
+  /** Returns what a node has listed on the present connection. Null if there is none, or if it is still being opened. */
+  versionsOf(nodeId: number): ServedVersions | null {
+    return this.#nodes.get(nodeId)?.connection?.versions ?? null;
+  }
+
   /** Gives `otherId` the address and the link of a known node, for a second connection to it. */
   alias(otherId: number, nodeId: number): void {
     const { endpoint, link } = this.#nodes.get(nodeId)!;

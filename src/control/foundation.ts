@@ -176,7 +176,7 @@ function openMetadata(
     const knowsTopic = (id: string): boolean => image.topicById(id) !== undefined || localReplicas.wasDeleted(id);
     missing =
       findUnknownBroker(ports, directories, isKnown, knowsTopic) ??
-      replicaDirectories.findRefusal(foundLogs) ??
+      replicaDirectories.findRefusal(foundLogs, metadata.member.isLeaderOlder()) ??
       findLoneFutureLog(ports, directories, localReplicas) ??
       describeLackOfSpace(config, metadata, localReplicas);
     if (missing !== null) return missing;

@@ -21,14 +21,14 @@ export function refusalOfEmptyLeader(
   nodeId: number,
   lost: readonly LostLog[],
   brokers: ReadonlyMap<number, Pick<BrokerImage, 'isFenced'>>,
-  { hasFailedDirectory = false, isControllerUnknown = false } = {},
+  hasFailedDirectory = false,
 ): string | null {
-  const controller = isControllerUnknown ? UNKNOWN_CONTROLLER : OLDER_CONTROLLER;
   const withCopies = lost.filter(({ state }) => state.replicas.some((id) => id !== nodeId && brokers.has(id)));
   if (brokers.get(nodeId)?.isFenced === false && withCopies.some(({ state }) => state.isr.includes(nodeId))) {
     return (
-      `This node has lost logs, but still counts as in sync. ${controller}, so it could elect them. ` +
-      `Repeat this start after broker.session.timeout.ms, when the former process is fenced.`
+      `This node has lost logs, but still counts as in sync. ${CONTROLLER}, so it could elect them. ` +
+      `Repeat this start after broker.session.timeout.ms, when the former process is fenced. If the quorum cannot ` +
+      `fence it without the refused nodes, stop the older controllers until these nodes are ready.`
     );
   }
   // All are named, because an unclean election of any other partition could pass over records that this node still has.
@@ -37,13 +37,12 @@ export function refusalOfEmptyLeader(
   // A log that was moved by hand looks lost while its new directory cannot be read.
   const repair = hasFailedDirectory ? MOVED_LOGS : '';
   return (
-    `This node was the last leader of partitions whose logs it has lost. ${controller}, so it would elect the empty logs, and ` +
+    `This node was the last leader of partitions whose logs it has lost. ${CONTROLLER}, so it would elect the empty logs, and ` +
     `the other replicas would lose their records. ${repair}Start all other brokers, unregister those that are lost for good, and ` +
     `upgrade any older Millrace. Repeat this start when they are ready. If it is still refused, these partitions need an unclean election, which can lose ` +
     `records too. Follow 'Replace a node that has lost its data' in docs/cluster.md. The partitions: ${led.join(', ')}`
   );
 }
 
-const OLDER_CONTROLLER = 'The active controller is Apache Kafka or an older Millrace';
-const UNKNOWN_CONTROLLER = 'The active controller has not registered, and counts as Apache Kafka or an older Millrace';
+const CONTROLLER = 'The active controller is Apache Kafka or an older Millrace';
 const MOVED_LOGS = 'If you have moved these logs to the offline log directory, repair it and do nothing else. ';

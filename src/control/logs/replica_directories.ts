@@ -74,8 +74,10 @@ export class ReplicaDirectories {
    * Returns an error message if the log of a partition must be in a directory that is missing, or if its empty
    * replacement would overwrite the other replicas. Call this when the metadata is known and before this start registers
    * the node.
+   *
+   * @param isControllerOlder what the active controller itself has said, or null
    */
-  findRefusal(foundLogs: LostLogSigns): string | null {
+  findRefusal(foundLogs: LostLogSigns, isControllerOlder: boolean | null = null): string | null {
     const online = new Set(this.#directories.all.filter(({ failure }) => failure === null).map(({ id }) => id));
     const registered = this.#image.cluster.brokers.get(this.#config.nodeId)?.logDirectories ?? [];
     this.#gone = registered.filter((id) => !online.has(id));
@@ -89,11 +91,10 @@ export class ReplicaDirectories {
     // If a directory has failed, partitions without a log are offline, because it may contain them.
     if (missing.size > 0 && !this.#hasFailed) return this.#messageOf([...missing], partitions);
     const { brokers, controllers } = this.#image.cluster;
-    // Below metadata.version 3.7-IV0 only brokers register, so a node that is only a controller is unknown.
-    const controller = controllers.get(this.#activeControllerId()) ?? brokers.get(this.#activeControllerId());
-    if (this.#isActiveController || (controller !== undefined && !mayDestroyRecords(controller))) return null;
-    const doubts = { hasFailedDirectory: this.#hasFailed, isControllerUnknown: controller === undefined };
-    return refusalOfEmptyLeader(this.#config.nodeId, this.#lostLogs(foundLogs, online), brokers, doubts);
+    // A registration can be that of a former process, and below metadata.version 3.7-IV0 there is none.
+    const isOlder = isControllerOlder ?? mayDestroyRecords(controllers.get(this.#activeControllerId()));
+    if (!isOlder || this.#isActiveController) return null;
+    return refusalOfEmptyLeader(this.#config.nodeId, this.#lostLogs(foundLogs, online), brokers, this.#hasFailed);
   }
 
   /** Yields the names and states of the partitions in the chosen rows. The state object is reused. */

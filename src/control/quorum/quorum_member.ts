@@ -17,6 +17,7 @@ import type { QuorumLog } from '../../metadata/quorum_log.ts';
 import { controlClient } from '../../client/node_clients.ts';
 import type { Peers } from '../../client/peers.ts';
 import type { DiskError } from '../../port/disk.ts';
+import { ApiKey } from '../../protocol/api_keys.ts';
 import { REJOINING_MARK_NAME } from '../../log-dirs/unknown_broker.ts';
 import type { ControlPorts } from '../control_ports.ts';
 import { knownAddress, VoterProcesses } from './cloned_voter.ts';
@@ -300,6 +301,12 @@ export class QuorumMember implements QuorumRequests {
    */
   get isKeptFromLeader(): boolean {
     return this.consensus.disagreement !== null || this.driver.saveFailure !== null;
+  }
+
+  /** Whether the leader is Apache Kafka or an older Millrace, by the APIs that it lists. Null without a connection to it. */
+  isLeaderOlder(): boolean | null {
+    const versions = this.peers.versionsOf(this.leadership.leaderId);
+    return versions && !versions.lists(ApiKey.DescribeStalls);
   }
 
   /** Whether the node in `leadership` has another history than this one. Its decisions do not count here. */

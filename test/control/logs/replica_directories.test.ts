@@ -178,20 +178,21 @@ function refusalOfEmptyLog(
     cleanBrokerEpoch = 5,
     hasFailed = false,
     isEmptied = false,
-    registeredAs = 'controller',
+    isRegistered = true,
+    saysOlder = null as boolean | null,
   } = {},
 ): string | null {
   const [lostId, otherId] = [topicId(8), topicId(7)];
   const lastLeader = { leader: -1, isr: [], eligibleLeaderReplicas: [2], lastKnownElr: [2] };
   const state = { replicas: [1, 2], directories: [otherId, lostId], ...lastLeader, ...change };
   const brokers = new Map([
-    [1, { isFenced: false, logDirectories: [otherId], incarnationId: controllerIncarnation }],
+    [1, { isFenced: false, logDirectories: [otherId] }],
     [2, { id: 2, epoch: 5, endpoints: [], isFenced: controllerId !== 2, logDirectories: [lostId] }],
   ]);
   const placed = new Map(hasOtherLogs ? [['other-0', [{ directory: 0 }]]] : []);
   const failed = hasFailed ? [{ id: lostId, failure: 'EIO', cleanBrokerEpoch: -1 }] : [];
   const controllers = new Map([[controllerId, { incarnationId: controllerIncarnation, features: [] }]]);
-  if (registeredAs !== 'controller') controllers.clear();
+  if (!isRegistered) controllers.clear();
   return new ReplicaDirectories(
     { nodeId: 2, storage: { lostDirectories: isConfirmed ? [lostId] : [] } } as unknown as NodeConfig,
     { cluster: { brokers, controllers }, topics: () => [{ name: 't', slots: [0] }] } as unknown as MetadataImage,
@@ -200,7 +201,7 @@ function refusalOfEmptyLog(
     new Set(isEmptied ? [] : [0]),
     SETTINGS,
     () => controllerId,
-  ).findRefusal({ hasVanished: () => hasVanished, isEmptied: () => isEmptied });
+  ).findRefusal({ hasVanished: () => hasVanished, isEmptied: () => isEmptied }, saysOlder);
 }
 
 test('a last leader that has lost its log does not start under a controller that would elect it', () => {
@@ -215,12 +216,12 @@ test('a last leader that has lost its log does not start under a controller that
   assert.notEqual(refusalOfEmptyLog(older, inPresentDirectory, olderCopy), null, 'a backup predates the log');
 });
 
-test('where controllers do not register, a broker tells what the controller is, and an unknown one counts as Kafka', () => {
+test('what the active controller says of itself counts, even without a registration or against an outdated one', () => {
   const [older, current] = ['dAelGtOjRhKLeF5-HhuOTA', 'dAelGtOjhhKLeF5-HhuOTA'];
-  assert.match(refusalOfEmptyLog(older, {}, { registeredAs: 'broker' })!, /controller is Apache Kafka/);
-  assert.equal(refusalOfEmptyLog(current, {}, { registeredAs: 'broker' }), null);
-  assert.match(refusalOfEmptyLog(current, {}, { registeredAs: 'nothing', controllerId: 9 })!, /has not registered/);
-  assert.equal(refusalOfEmptyLog(older, {}, { registeredAs: 'nothing', controllerId: 2 }), null, 'this node');
+  assert.notEqual(refusalOfEmptyLog(current, {}, { isRegistered: false, saysOlder: true }), null);
+  assert.equal(refusalOfEmptyLog(current, {}, { isRegistered: false, saysOlder: false }), null);
+  assert.notEqual(refusalOfEmptyLog(current, {}, { saysOlder: true }), null, 'it was downgraded');
+  assert.equal(refusalOfEmptyLog(older, {}, { saysOlder: false }), null, 'it was upgraded');
 });
 
 test('a log that a crash has emptied counts as lost', () => {

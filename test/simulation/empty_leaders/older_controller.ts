@@ -1,3 +1,4 @@
+import { QuorumMember } from '../../../src/control/quorum/quorum_member.ts';
 import type { PartitionOfTopic } from '../../../src/controller/cluster_view.ts';
 import { NO_LEADER, type Candidates } from '../../../src/controller/election_candidates.ts';
 import { ELIGIBLE_LEADER_REPLICAS } from '../../../src/controller/eligible_replicas.ts';
@@ -34,6 +35,14 @@ export function imitateOlderControllers({ fleet, truth }: Site, program: OlderPr
     });
   }
   const ends = [
+    replaceMethod(
+      QuorumMember.prototype,
+      'isLeaderOlder',
+      (original) =>
+        function (this: QuorumMember) {
+          return original.call(this) === null ? null : true;
+        },
+    ),
     replaceMethod(
       ClusterImage.prototype,
       'registerController',
