@@ -181,12 +181,11 @@ export function ElectLeaders({ topic, topicId }: Partial<SeenTopic>): VNode {
       <Warnings of={warnings.length > RISKS_MAX ? [...warnings.slice(0, RISKS_MAX), FURTHER_RISKS] : warnings} />
     </>
   );
-  async function run(shown: PartitionOutcomes): Promise<void> {
-    // The route chooses its partitions anew, and more may have lost their leader while the dialog was open.
-    if (unclean && !electedIn(await elect(true)).isSubsetOf(electedIn(shown))) {
-      throw new Error(
-        'Nothing was changed, because further partitions could lose records by now. Open this dialog again',
-      );
+  async function run(shown: ElectionOutcomes): Promise<void> {
+    // The route chooses anew, and more partitions or replicas may have failed while the dialog was open.
+    const now = unclean ? await elect(true) : shown;
+    if (!electedIn(now).isSubsetOf(electedIn(shown)) || !new Set(now.warnings).isSubsetOf(new Set(shown.warnings))) {
+      throw new Error('Nothing was changed, because more records could be lost by now. Open this dialog again');
     }
     requireAll(await elect(false));
   }
