@@ -46,7 +46,8 @@ export class FetchReading {
   /** Reads what an evaluation of the plan found. Reads nothing if there is no memory or no quota for it. */
   begin(request: Request, plan: FetchPlan, host: ApiHost): void {
     const space = plan.isWithheld ? 0 : plan.spaceIn(host.responses);
-    if (space === 0 && !plan.isWithheld && plan.availableBytes() > 0) this.#shortage.note(host);
+    if (space > 0) this.#shortage.end();
+    else if (!plan.isWithheld && plan.availableBytes() > 0) this.#shortage.note(host);
     plan.cursor = plan.isIncremental ? 0 : takeCursor(request, plan);
     plan.skips = 0;
     plan.rereads = 0;

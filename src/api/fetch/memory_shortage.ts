@@ -12,6 +12,11 @@ export class MemoryShortage {
     this.#latestMs = nowMs;
     if (nowMs - this.#firstMs >= STALL_PATIENCE_MS) stalls.reportRefusal('memory for fetches', STARVED, {}, QUIET_MS);
   }
+
+  /** Notes a fetch that has found memory. */
+  end(): void {
+    this.#latestMs = -Infinity;
+  }
 }
 
 /** Longer than the `max.wait` of the usual clients, so that one shortage is logged once. */

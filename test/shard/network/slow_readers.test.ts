@@ -150,6 +150,21 @@ test('fetches that get no memory for seconds are a stall, but those without reco
   assert.match(reported.mock.calls[0]!.arguments[1], /slow readers .* raise millrace\.arena\.bytes/);
 });
 
+test('two short shortages of memory are no stall', (t) => {
+  const fetches = machine();
+  const { shard } = fetches;
+  const reported = t.mock.method(shard.requests.stalls, 'reportRefusal');
+  for (let round = 0; round < 2; round++) {
+    const readers = exhaust(fetches);
+    fetches.socket = shard.connect();
+    fetches.fetch(NO_SESSION, FIRST, [], { maxWaitMs: 0 });
+    for (const reader of readers) reader.close('ECONNRESET');
+    shard.settle();
+    shard.nowMs += 10 * SECOND;
+  }
+  assert.equal(reported.mock.callCount(), 0);
+});
+
 test('requests that cannot begin behind a large unread batch are a stall until its memory comes back', (t) => {
   const fetches = machine();
   const { shard } = fetches;
