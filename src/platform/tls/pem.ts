@@ -100,10 +100,12 @@ function privateKeyOf(key: string, password: string | null): KeyObject {
   try {
     return lateCrypto().createPrivateKey({ key, passphrase: password ?? '' });
   } catch (error) {
-    throw unreadableKey(error);
+    throw key.startsWith(`${BEGIN}ENCRYPTED`) || password !== null ? unreadableKey(error) : new StoreError(UNKNOWN_KEY);
   }
 }
 
+const UNKNOWN_KEY =
+  "its private key is damaged, or has another format than its label says; convert it with 'openssl pkey'";
 const BEGIN = '-----BEGIN ';
 const LINE_WITH_BEGIN = /(?<![^\r\n])[^\r\n]*?-----BEGIN [^\r\n]*/g;
 const PKCS8_LABEL = /^(?:ENCRYPTED )?PRIVATE KEY$/;

@@ -193,6 +193,12 @@ function withDekInfo(label: string, der: Buffer, before = ''): string {
   return `-----BEGIN ${label}-----\n${before}\nDEK-Info: AES-128-CBC,${'AB'.repeat(16)}\n\n${body}\n-----END ${label}-----\n`;
 }
 
+test('a plain key in another format than its label says does not blame a password', async () => {
+  const { certificate } = await createAuthority({ subject: 'CN=ca', validDays: 1 });
+  const pemKey = '-----BEGIN OPENSSH PRIVATE KEY-----\nb3BlbnNzaC1rZXktdjEA\n-----END OPENSSH PRIVATE KEY-----\n';
+  assert.match(chains({ pemKey, pemChain: certificate, keyPassword: null }), /has another format than its label says/);
+});
+
 test('a key in PKCS #8 can have the traditional encryption', async () => {
   const { key, certificate } = await createAuthority({ subject: 'CN=ca', validDays: 1 });
   const der = createPrivateKey(key).export({ format: 'der', type: 'pkcs8' });
