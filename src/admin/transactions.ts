@@ -224,6 +224,6 @@ const OVERTAKEN = new Set<number>([
   ErrorCode.INVALID_PRODUCER_ID_MAPPING,
 ]);
 const END_TXN = { request: endTxnRequest, response: endTxnResponse, minVersion: 5 };
-const LIST_TRANSACTIONS = { request: listTransactionsRequest, response: listTransactionsResponse };
+export const LIST_TRANSACTIONS = { request: listTransactionsRequest, response: listTransactionsResponse };
 const DESCRIBE_TRANSACTIONS = { request: describeTransactionsRequest, response: describeTransactionsResponse };
 const INIT_PRODUCER_ID = { request: initProducerIdRequest, response: initProducerIdResponse };

@@ -12,7 +12,7 @@ import { listMembers } from '../../admin/members.ts';
 import { existingTopics, partitionsOf } from '../../admin/partitions.ts';
 import { describeQuorum } from '../../admin/quorum.ts';
 import type { MissingNode } from '../../admin/shapes/common.ts';
-import { listTransactions } from '../../admin/transactions.ts';
+import { LIST_TRANSACTIONS, listTransactions } from '../../admin/transactions.ts';
 import { DESCRIBE_STALLS } from '../../protocol/schema/millrace/20009_describe_stalls.ts';
 import { measureOnce, rankingsOf } from './top.ts';
 
@@ -30,7 +30,7 @@ export const PARTS: readonly (readonly [name: string, take: (cluster: ClusterCli
   ['threads-and-traffic', async (cluster) => rankingsOf(await measureOnce(cluster, MEASURING_MS))],
   ['topics', topics],
   ['groups', groups],
-  ['transactions', async (cluster) => ({ ...(await listTransactions(cluster, { onlyOpen: true })) })],
+  ['transactions', openTransactions],
 ];
 
 /** Leaves out `controllerId`, for which a broker names any broker. The part `quorum` has the active controller. */
@@ -52,6 +52,12 @@ async function allStalls(cluster: ClusterClient): Promise<Part> {
   const response = await cluster.askAny(DESCRIBE_STALLS, { ofAllNodes: true }, STALLS_WAIT_MS);
   const { stalls, omitted, silentNodes } = accepted(response, 'the stalls');
   return { stalls, omitted, silentNodes };
+}
+
+async function openTransactions(cluster: ClusterClient): Promise<Part> {
+  // This rejects if the cluster has no transactions at all. The list would count each of its brokers as missing.
+  await cluster.askAny(LIST_TRANSACTIONS, { stateFilters: ['Ongoing'], producerIdFilters: [] });
+  return { ...(await listTransactions(cluster, { onlyOpen: true })) };
 }
 
 /** `configs` has those that a topic sets itself, and is null if the user may not see them. */
