@@ -35,15 +35,17 @@ function leavesOutWords(words: readonly string[], candidate: string): boolean {
   return all.reduce((found, word) => found + (word === words[found] ? 1 : 0), 0) === words.length;
 }
 
-/** Whether more than half of the letters differ in the words between the common beginning and end of two names. */
+/** Whether more than half of the letters differ in the words between a long common beginning and end of two names. */
 function hasOtherWords(words: readonly string[], candidate: string, distance: number): boolean {
   const [own, other] = [[...words], candidate.split('.')];
   while (own.length > 0 && own[0] === other[0]) for (const list of [own, other]) list.shift();
   while (own.length > 0 && own.at(-1) === other.at(-1)) for (const list of [own, other]) list.pop();
   const lengths = [own, other].map((list) => list.join('.').length);
+  if (candidate.length - lengths[1]! < LONG_COMMON_PART) return false;
   return !lengths.includes(0) && distance > Math.ceil(Math.max(...lengths) / 2);
 }
 
+const LONG_COMMON_PART = 16;
 const OF_TIME = /\.(?:ms|time|(?:sec|second|minute|hour|day|week)s?)$/;
 const OF_SIZE = /\.(?:bytes|size|[kmgt]i?b)$/;
 

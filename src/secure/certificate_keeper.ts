@@ -302,7 +302,7 @@ const NEW_HOSTS =
   'the certificate of this node lacks new hosts, and only a controller that has the secret and follows a leader renews ' +
   'it; if there is no such controller, start this node once with millrace.cluster.secret';
 const OF_OTHER_NODE =
-  'the certificate of this node belongs to another node, so it will expire without a renewal; restore the own file, or ' +
+  'the certificate of this node belongs to another node, so it will expire without a renewal; restore its own file, or ' +
   'start this node once with millrace.cluster.secret';
 const DAMAGED =
   'a certificate file of this node is damaged or cannot be read; restore it, or start the node once with millrace.cluster.secret';

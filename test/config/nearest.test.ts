@@ -3,13 +3,14 @@ import { test } from 'node:test';
 import { NODE_KEYS } from '../../src/config/keys.ts';
 import { nearestName } from '../../src/config/nearest.ts';
 
-test('size or time in place of a unit leads to the key with that unit', () => {
+test('another last word, such as size in place of a unit, leads to the key', () => {
   const names = NODE_KEYS.map(({ name }) => name);
   for (const [written, meant] of [
     ['log.retention.size', 'log.retention.bytes'],
     ['log.retention.time', 'log.retention.ms'],
     ['log.segment.size', 'log.segment.bytes'],
     ['message.max.size', 'message.max.bytes'],
+    ['log.cleanup.mode', 'log.cleanup.policy'],
   ] as const) {
     equal(nearestName(written, names), meant);
   }
