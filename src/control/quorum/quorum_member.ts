@@ -16,6 +16,7 @@ import { BATCH_BYTES_MAX } from '../../metadata/fetched_batches.ts';
 import type { QuorumLog } from '../../metadata/quorum_log.ts';
 import { controlClient } from '../../client/node_clients.ts';
 import type { Peers } from '../../client/peers.ts';
+import type { ServedVersions } from '../../client/served_versions.ts';
 import type { DiskError } from '../../port/disk.ts';
 import { ApiKey } from '../../protocol/api_keys.ts';
 import { REJOINING_MARK_NAME } from '../../log-dirs/unknown_broker.ts';
@@ -72,6 +73,8 @@ export class QuorumMember implements QuorumRequests {
   readonly #movedVoters: MovedVoters;
   readonly #secondCluster: SecondCluster | null;
   #copyCheck: CopyCheck | null = null;
+  /** What each node had listed when it last answered. Its connection can end before the fetched records are applied. */
+  readonly #versions = new Map<number, ServedVersions | null>();
   /** The voters whose addresses the connections use. */
   #voters: readonly QuorumVoter[] = [];
   /** Whether the records must be read from a new start, which the owner has not been told yet. */
@@ -169,7 +172,10 @@ export class QuorumMember implements QuorumRequests {
 
   readonly #send: QuorumClient['send'] = (to, group, request, answered) =>
     this.#client.send(to, group, request, (outcome) => {
-      if (outcome.response !== null) this.#copyCheck?.reached(to, outcome.response);
+      if (outcome.response !== null) {
+        this.#versions.set(to, this.peers.versionsOf(to));
+        this.#copyCheck?.reached(to, outcome.response);
+      }
       answered(outcome);
     });
 
@@ -303,9 +309,9 @@ export class QuorumMember implements QuorumRequests {
     return this.consensus.disagreement !== null || this.driver.saveFailure !== null;
   }
 
-  /** Whether the leader is Apache Kafka or an older Millrace, by the APIs that it lists. Null without a connection to it. */
+  /** Whether the leader is Apache Kafka or an older Millrace, by the APIs that it lists. Null before it has answered. */
   isLeaderOlder(): boolean | null {
-    const versions = this.peers.versionsOf(this.leadership.leaderId);
+    const versions = this.#versions.get(this.leadership.leaderId) ?? null;
     return versions && !versions.lists(ApiKey.DescribeStalls);
   }
 

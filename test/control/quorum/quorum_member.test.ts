@@ -489,3 +489,12 @@ test('the wait for the disk begins anew with each sync of a busy leader, and gro
   assert.equal(countWaits(1500), 4);
   assert.equal(countWaits(MINUTE_MS), 1);
 });
+
+test('a follower still knows what its leader is if the connection ends before the fetched records are applied', () => {
+  const controllers = new Controllers(1, 1, 1);
+  for (const node of controllers.nodes.all) node.start();
+  controllers.voters();
+  const follower = controllers.memberOf(controllers.nodes.all[1]!);
+  follower.peers.abandon(follower.leadership.leaderId, 'the address of the node has changed');
+  assert.notEqual(follower.isLeaderOlder(), null);
+});
