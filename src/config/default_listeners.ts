@@ -26,11 +26,10 @@ export function addDefaultListeners(
       `${given} works only without listeners, but listeners is set (${listeners.origin.place}); change it ` +
         'there, or use --override listeners=…',
     );
-    return;
   }
   const seeds = merged.get('millrace.seeds');
   if (seeds !== undefined) return addListenersForSeeds(seeds, { host, port }, merged, findings);
-  if (given === '') return;
+  if (given === '' || listeners !== undefined) return;
   const text = `PLAINTEXT://${listenerHost(host ?? '127.0.0.1')}:${port ?? CLIENT_PORT}`;
   set(merged, 'listeners', text, { kind: 'command line', place: given });
 }

@@ -135,3 +135,9 @@ test('a certificate can name further hosts, but no wildcards', () => {
   }
   match(resolveFile(`${SEEDS}${key}=kafka.svc`).errors.join(), /without millrace.secure/);
 });
+
+test('--port beside listeners is the only finding', () => {
+  const { errors, warnings } = resolveFile(`${SECURE}listeners=SASL_SSL://:9092,CONTROLLER://:9093`, { port: 9094 });
+  deepEqual([errors.slice(1), warnings], [[], []]);
+  match(errors[0]!, /^--port 9094 works only without listeners/);
+});
