@@ -39,7 +39,8 @@ export function readAuthorizer(values: ConfigValues, findings: Findings): Author
   if (!superUsers.every((user) => user.includes(':'))) {
     findings.error(values, 'super.users', 'must be principals with semicolons between them, such as User:a;User:b');
   } else {
-    for (const remark of new Set(superUsers.map(remarkOnSuperUser))) {
+    const mapsSubjects = values.text('ssl.principal.mapping.rules') !== 'DEFAULT';
+    for (const remark of new Set(superUsers.map((user) => remarkOnSuperUser(user, mapsSubjects)))) {
       if (remark !== null) findings.warn(values, 'super.users', remark);
     }
   }
@@ -54,7 +55,7 @@ export function readAuthorizer(values: ConfigValues, findings: Findings): Author
 }
 
 /** Completes the sentence "super.users …" if a principal is not who it seems to be. Otherwise returns null. */
-function remarkOnSuperUser(user: string): string | null {
+function remarkOnSuperUser(user: string, mapsSubjects: boolean): string | null {
   if (user === 'User:') {
     const danger = 'gives all rights to each certificate whose subject or mapped name is empty';
     return `has User: without a name, which ${danger}; add the name, or remove it`;
@@ -64,6 +65,7 @@ function remarkOnSuperUser(user: string): string | null {
   }
   if (/,\s*User:/.test(user)) return 'has a comma between two users, which makes them one name; use a semicolon';
   if (/\sUser:/.test(user)) return 'has a space between two users, which makes them one name; use a semicolon';
+  if (/^User:\*(?:\.[\w-]+)+$/.test(user)) return mapsSubjects ? null : WILDCARD_HOST;
   if (/^[^=]*\*/.test(user)) return 'has a *, which is no wildcard here; name each user';
   if (user.startsWith('User:User:')) return 'has a second User:, which counts as a part of the name; leave it out';
   if (UNESCAPED_COMMA.test(user)) {
@@ -73,6 +75,8 @@ function remarkOnSuperUser(user: string): string | null {
   return mistake === null ? null : `has a principal that ${mistake}`;
 }
 
+const WILDCARD_HOST =
+  'has a *, which matches only itself, as in the name that a mapping rule gives to a wildcard certificate';
 const LOWER_CASE = 'matches a certificate only if a mapping rule gives that name; a subject has CN= in capitals';
 /** A subject with a comma that no attribute follows. A properties file drops a single backslash before a comma. */
 const UNESCAPED_COMMA = /^User:[A-Z]+=.*[^\\],[^=,]*(?:,|$)/;

@@ -117,3 +117,10 @@ test('each super user that is not who it seems to be causes a warning', () => {
   equal(warningsOf(AUTHORIZER, 'super.users=User:a@example.com;User:CN=*.example.com'), '');
   equal(warningsOf(AUTHORIZER, String.raw`super.users=User:CN=Doe\\, John,O=Acme\\, Inc.;User:Doe, John`), '');
 });
+
+test('a mapping rule can give a wildcard certificate a name with a *', () => {
+  const rules = 'ssl.principal.mapping.rules=RULE:^CN=([^,]*).*$/$1/';
+  equal(warningsOf(AUTHORIZER, rules, 'super.users=User:*.example.com'), '');
+  match(warningsOf(AUTHORIZER, rules, 'super.users=User:*'), /no wildcard/);
+  match(warningsOf(AUTHORIZER, 'super.users=User:*.example.com'), /matches only itself/);
+});
