@@ -68,7 +68,10 @@ export async function alterConfigs(
   if ('nodeId' in owner) {
     warnings.push(...prefixWarnings([...set, ...unset], before), ...clientAuthWarnings(change, before));
   }
-  return { set, unset, kept: [...kept.keys()], dryRun, warnings: [...dangers, ...warnings, ...ofBrokers] };
+  // A config that has its default already needs no warning.
+  const neverSet = before.filter(({ name, source }) => source === 'default' && unset.includes(name));
+  const unchanged = [...kept.keys(), ...neverSet.map(({ name }) => name)];
+  return { set, unset, kept: unchanged, dryRun, warnings: [...dangers, ...warnings, ...ofBrokers] };
 }
 
 /** Whether an entry shows the default number of replicas, which the cluster stores under another name. */

@@ -23,7 +23,7 @@ export type ConfigChange = v.InferOutput<typeof configChange>;
 export const changedConfigs = v.object({
   set: v.array(v.string()),
   unset: v.array(v.string()),
-  /** Those of `unset` whose value is known to be inherited, and so stays. */
+  /** Those of `unset` whose value is known to be inherited or the default, and so stays. */
   kept: v.array(v.string()),
   dryRun: v.boolean(),
   warnings: v.array(v.string()),

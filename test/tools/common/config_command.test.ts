@@ -11,6 +11,7 @@ test('two values of one config change nothing', async () => {
 test('an inherited value that --unset leaves as it is does not count as changed', async () => {
   const configs = [
     { name: 'inherited', value: '1', configSource: 4 },
+    { name: 'default', value: '1', configSource: 5 },
     { name: 'own', value: '1', configSource: 8 },
   ];
   const cluster = {
@@ -19,5 +20,6 @@ test('an inherited value that --unset leaves as it is does not count as changed'
   } as unknown as ClusterClient;
   const textOf = async (...unset: string[]) => (await changeConfigs(cluster, { group: 'g' }, { unset })).text;
   equal(await textOf('inherited'), 'Changed no config of group g.\n');
+  equal(await textOf('default'), 'Changed no config of group g.\n');
   equal(await textOf('inherited', 'own'), 'Changed own of group g.\n');
 });
