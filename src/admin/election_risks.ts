@@ -4,6 +4,20 @@ import { AdminError, orFailure } from './admin_error.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { replicaSizes, type ReplicaSizes } from './log_dirs.ts';
 import { partitionName, type PartitionState } from './partitions.ts';
+import type { ElectionOutcomes, PartitionOutcomes } from './shapes/reassignments.ts';
+
+/** Adds sizes and risks to the outcomes of a dry run, which has one for each planned partition, in the same order. */
+export function uncleanPreview(
+  planned: readonly PartitionState[],
+  outcomes: PartitionOutcomes,
+  known: Pick<ReplicaSizes, 'bytesOf'>,
+): ElectionOutcomes {
+  const partitions = outcomes.partitions.map((one, at) => ({
+    ...one,
+    sizes: planned[at]!.replicas.map((nodeId) => ({ nodeId, sizeBytes: known.bytesOf(one, nodeId) })),
+  }));
+  return { partitions, warnings: electionRisks(planned, known) };
+}
 
 /** Returns a warning for each partition that may get an empty leader, or one with less than another living replica. */
 export function electionRisks(

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { beforeChange, orFailure } from '../../admin/admin_error.ts';
 import type { ClusterClient } from '../../admin/cluster_client.ts';
-import { electionRisks, sizesIfKnown } from '../../admin/election_risks.ts';
+import { electionRisks, sizesIfKnown, uncleanPreview } from '../../admin/election_risks.ts';
 import { electLeaders, planElection } from '../../admin/elections.ts';
 import type { ReplicaSizes } from '../../admin/log_dirs.ts';
 import {
@@ -57,7 +57,8 @@ export async function elect(
     await confirm('Records that the new leaders lack will be lost for good. Elect them?');
     await checkSameTopics(cluster, seen);
   }
-  const facts = await electLeaders(cluster, partitions, election);
+  const outcomes = await electLeaders(cluster, partitions, election);
+  const facts = election.dryRun && sizes !== null ? uncleanPreview(partitions, outcomes, sizes) : outcomes;
   const warnings = [...errorsOf(facts.partitions), ...(election.dryRun ? risks : [])];
   if (isPartial) warnings.push('the election covers only the topics that you may describe');
   return { ...(isChange ? outcomesReport('Elected a leader for', facts) : { text, facts }), warnings };

@@ -49,7 +49,7 @@ test('an election in all topics warns if ACLs may hide some', async () => {
 test('an unclean election shows its sizes and risks even if it does not ask', async () => {
   const partitions = [{ partitionIndex: 0, leaderId: -1, replicaNodes: [1], isrNodes: [] }];
   const cluster = {
-    metadata: () => ({ topics: [{ name: 't', errorCode: 0, partitions }] }),
+    metadata: () => ({ brokers: [{ nodeId: 1 }], topics: [{ name: 't', errorCode: 0, partitions }] }),
     askAny: ({ request }: { request: unknown }) =>
       request === electLeadersRequest
         ? { errorCode: 0, replicaElectionResults: [] }
@@ -62,4 +62,8 @@ test('an unclean election shows its sizes and risks even if it does not ask', as
   };
   await elect(cluster, session, { type: 'unclean', topic: 't' });
   match(shown, /sizes\nt-0 .* 1: -\nwarning: .* an empty one may win/i);
+
+  const { facts, warnings } = await elect(cluster, session, { type: 'unclean', topic: 't', dryRun: true });
+  const sizes = [{ nodeId: 1, sizeBytes: null }];
+  deepEqual(facts, { partitions: [{ topic: 't', partition: 0, error: null, sizes }], warnings });
 });

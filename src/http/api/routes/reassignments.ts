@@ -1,6 +1,6 @@
 import * as v from 'valibot';
 
-import { electionRisks, sizesIfKnown } from '../../../admin/election_risks.ts';
+import { sizesIfKnown, uncleanPreview } from '../../../admin/election_risks.ts';
 import { electLeaders, planElection } from '../../../admin/elections.ts';
 import { planMoves, startMoves } from '../../../admin/moves/plans.ts';
 import { cancelMoves, listReassignments, ongoingMoves } from '../../../admin/moves/reassignments.ts';
@@ -83,13 +83,7 @@ export const reassignmentRoutes: readonly ApiRoute[] = [
       const planned = await planElection(cluster, input);
       const outcomes = await electLeaders(cluster, planned, input);
       if (input.type !== 'unclean' || !input.dryRun) return outcomes;
-      const known = await sizesIfKnown(cluster, planned);
-      // A dry run has one outcome for each planned partition, in the same order.
-      const partitions = outcomes.partitions.map((one, at) => ({
-        ...one,
-        sizes: planned[at]!.replicas.map((nodeId) => ({ nodeId, sizeBytes: known.bytesOf(one, nodeId) })),
-      }));
-      return { partitions, warnings: electionRisks(planned, known) };
+      return uncleanPreview(planned, outcomes, await sizesIfKnown(cluster, planned));
     },
   }),
 ];
