@@ -35,6 +35,8 @@ export interface Link {
 export interface Login {
   /** Such as `SCRAM-SHA-512`. */
   readonly mechanism: string;
+  /** Who logs in with a password. Null or absent for other logins. */
+  readonly user?: string | null;
   /** Begins an exchange with a server. Kerberos derives the name of the service from `host`. */
   begin(host: string): ClientExchange;
 }

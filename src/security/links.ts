@@ -2,7 +2,7 @@ import type { Stalls } from '../base/stalls.ts';
 import type { Login } from '../client/link.ts';
 import { LinkProblems, type NodeLink, type NodeLinks } from '../client/node_links.ts';
 import type { LinkConfig, NodeConfig } from '../config/node_config.ts';
-import type { MechanismConfig } from '../config/sasl_config.ts';
+import { userOfLogin, type MechanismConfig } from '../config/sasl_config.ts';
 import type { Log } from '../port/log.ts';
 import { DeniedRequests } from './denied_requests.ts';
 import { clientExchanges } from './sasl/mechanisms.ts';
@@ -40,7 +40,11 @@ export function openLinks(
 /** Returns the login of a node or a command. It sets up its mechanism when the first connection needs it. */
 export function loginOf(config: MechanismConfig, tools: SaslTools): Login {
   let begin: Login['begin'] | undefined;
-  return { mechanism: config.name, begin: (host) => (begin ??= clientExchanges(config, tools))(host) };
+  return {
+    mechanism: config.name,
+    user: userOfLogin(config),
+    begin: (host) => (begin ??= clientExchanges(config, tools))(host),
+  };
 }
 
 const WITH_OWN_CONFIGS = 'compare the protocol, ssl.* and sasl.* of this listener on both nodes';

@@ -7,6 +7,7 @@ import { quotedIfPadded, visibleText } from '../../base/visible_text.ts';
 import { passwordWarnings } from '../../config/slips.ts';
 import { addClientOptions, type ParsedClientOptions } from '../common/client_arguments.ts';
 import { addYesOption, withCluster } from '../common/cluster_command.ts';
+import { warningText } from '../common/command_result.ts';
 import type { CommandContext } from '../common/entry.ts';
 import { listing, type Column } from '../common/listing.ts';
 import { passwordStdinOption, readPassword } from '../common/password_input.ts';
@@ -50,6 +51,7 @@ export function addUserVerbs(noun: Command, context: CommandContext): void {
   addClientOptions(addYesOption(remove)).action((name: string, options: Options) =>
     withCluster(options, context, async (cluster, session) => {
       await beforeChange(existingUser(cluster, name), PERMISSION);
+      if (cluster.options.link.login?.user === name) session.output.complain(warningText(OWN_USER));
       await session.confirm(`Delete user ${name}, who then cannot log in with a password?`);
       return {
         facts: await deleteUser(cluster, name),
@@ -72,6 +74,7 @@ function addPasswordOptions(verb: Command): Command {
   );
 }
 
+const OWN_USER = 'you are logged in as this user; without another login, you cannot undo its deletion';
 const PERMISSION = 'Alter on the cluster';
 const PASSWORD_ADVICE = 'the command asks for the password, or reads it from standard input or --password-file';
 

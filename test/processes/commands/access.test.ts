@@ -136,6 +136,7 @@ describe('ACLs, users and quotas', { timeout: 2 * hangLimitMs }, () => {
     await admin.expect('acl create --principal guest --operation describe --cluster');
     await guest.until('cluster rebalance', /the plan covers only the topics that you may describe/);
     equal((await admin.run('cluster rebalance')).complained, '');
+    await guest.refuses('user delete guest', /logged in as this user[^]*add --yes/);
     await admin.until('acl delete --principal guest -y', /Deleted 1 ACL/);
     await admin.expect('user delete guest -y');
   });
