@@ -3,7 +3,7 @@ import type { VNode } from 'preact';
 
 import type { TopicPartitions } from '../../admin/shapes/groups.ts';
 import { bytesText, countText, durationText, rateText } from '../../base/figures.ts';
-import { visibleText } from '../../base/visible_text.ts';
+import { quotedIfPadded, visibleText } from '../../base/visible_text.ts';
 import { linkTo } from '../state/place.ts';
 
 /** Text from users. Its control characters are escaped, and its direction does not affect the text around it. */
@@ -23,7 +23,7 @@ export function TopicLink({ name }: { name: string }): VNode {
 export function GroupLink({ id }: { id: string }): VNode {
   return (
     <a href={linkTo('group', { id })}>
-      <Name of={id} />
+      <Name of={quotedIfPadded(id)} />
     </a>
   );
 }

@@ -553,6 +553,13 @@ describe('the console of a cluster', { skip }, () => {
     await ui.press('Close');
   });
 
+  test('the list of groups quotes a padded name', async () => {
+    const figures = { members: 0, topicCount: 0, lagRecords: 0, lagSeconds: 0, trend: [] };
+    const items = [{ id: 'padded ', type: 'classic', state: 'Empty', topics: [], ...figures }];
+    await ui.page.route(/\/v1\/groups\?.*padded/, (route) => route.fulfill({ json: { items, total: 1, missing: [] } }));
+    await ui.visit('groups?filter=padded', '"padded "');
+  });
+
   test('long names leave the lag in view on a small laptop', async () => {
     const id = 'com.example.payments.settlement.events.v1.production';
     const figures = { members: 0, topicCount: 1, lagRecords: 77, lagSeconds: 1, trend: [] };
