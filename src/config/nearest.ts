@@ -14,7 +14,7 @@ export function nearestName(written: string, candidates: Iterable<string>): stri
   const words = text.split('.');
   let longer: string | null = null;
   for (const candidate of candidates) {
-    if (unfit?.test(candidate)) continue;
+    if (unfit?.test(candidate) || opensUnasked(words, candidate)) continue;
     if (candidate.length < (longer?.length ?? Infinity) && leavesOutWords(words, candidate)) longer = candidate;
     if (Math.abs(candidate.length - text.length) >= bestDistance) continue;
     const distance = editDistance(text, candidate.toLowerCase());
@@ -25,6 +25,11 @@ export function nearestName(written: string, candidates: Iterable<string>): stri
     }
   }
   return best ?? longer;
+}
+
+/** Whether the candidate lets other machines in, although no written word is similar to `remote`. */
+function opensUnasked(words: readonly string[], candidate: string): boolean {
+  return candidate.endsWith('.remote.enable') && words.every((word) => editDistance(word, 'remote') > 2);
 }
 
 /** Whether the candidate has all these words in their order, and at most two others. False for fewer than three words. */

@@ -15,3 +15,11 @@ test('another last word, such as size in place of a unit, leads to the key', () 
     equal(nearestName(written, names), meant);
   }
 });
+
+test('only a name that asks for remote clients leads to the key that admits them', () => {
+  const names = NODE_KEYS.map(({ name }) => name);
+  const opens = (written: string) =>
+    nearestName(`millrace.http.${written}`, names) === 'millrace.http.api.remote.enable';
+  for (const written of ['api.enable', 'api.enabled', 'enable']) equal(opens(written), false, written);
+  for (const written of ['api.remote.enabled', 'api.remoet.enable']) equal(opens(written), true, written);
+});
