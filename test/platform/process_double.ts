@@ -2,7 +2,7 @@
 import '../../src/platform/thread_pool.ts';
 import { lookup } from 'node:dns';
 import { once } from 'node:events';
-import { open, readdirSync, stat, writeSync } from 'node:fs';
+import { open, openSync, readdirSync, readSync, stat, writeSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
 
 import { holdLogDir } from '../../src/platform/log_dir_lock.ts';
@@ -90,9 +90,10 @@ switch (task) {
       url: new URL('./shard_double.ts', import.meta.url),
       limits: shardLimitsDefault,
     });
-    threads.spawnShard(1, { task: 'blockInRead', words, path }, () => say('the blocked thread ended'));
+    threads.spawnShard(1, { task: 'blockInWrite', words, path }, () => say('the blocked thread ended'));
     await Atomics.waitAsync(words, 1, 0).value;
-    // The shard has reported that it will read next. This gives it time to block in the read.
-    setTimeout(() => exitNow(70), 30);
+    // The first byte shows that the shard is in its write, which cannot end because nobody reads the rest.
+    readSync(openSync(path, 'r'), new Uint8Array(1));
+    exitNow(70);
   }
 }

@@ -17,7 +17,7 @@ export interface DoubleBoot {
     | 'decompress'
     | 'echo'
     | 'listen'
-    | 'blockInRead';
+    | 'blockInWrite';
   readonly words: Int32Array<SharedArrayBuffer>;
   readonly port?: number;
   readonly path?: string;
@@ -100,9 +100,10 @@ switch (task) {
     threads.wait(words, 0, 0, () => listener.close());
     break;
   }
-  case 'blockInRead': {
-    const { openSync, readSync } = await import('node:fs');
+  case 'blockInWrite': {
+    const { openSync, writeSync } = await import('node:fs');
     tell();
-    readSync(openSync((boot as DoubleBoot).path as string, 'r+'), new Uint8Array(1));
+    // A pipe holds at most 1 MiB by default.
+    writeSync(openSync((boot as DoubleBoot).path as string, 'r+'), new Uint8Array(2 ** 21));
   }
 }
