@@ -1,25 +1,29 @@
-import { deepEqual, rejects } from 'node:assert/strict';
+import { deepEqual, match, rejects } from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { gunzipSync } from 'node:zlib';
+import { AdminError } from '../../../src/admin/admin_error.ts';
 import type { ClusterClient } from '../../../src/admin/cluster_client.ts';
+import { listTransactionsRequest } from '../../../src/protocol/schema/66_list_transactions.ts';
 import { writeBundle } from '../../../src/tools/live/bundle.ts';
 import { PARTS } from '../../../src/tools/live/bundle_parts.ts';
 
-/** Returns a function that writes a bundle whose parts are empty, except for `groups`. */
-function bundleWriter(t: TestContext) {
+/** Returns a function that writes a bundle whose parts are empty, except for `groups` and `realPart`, which asks `client`. */
+function bundleWriter(t: TestContext, realPart?: string, client = {}) {
   const directory = mkdtempSync(join(tmpdir(), 'millrace-bundle-'));
   t.after(() => rmSync(directory, { recursive: true }));
   for (const part of PARTS) {
     const original = [...part];
     t.after(() => Object.assign(part, original));
   }
-  const cluster = { fork: () => new DisposableStack() } as unknown as ClusterClient;
+  const cluster = { fork: () => Object.assign(new DisposableStack(), client) } as unknown as ClusterClient;
   const file = join(directory, 'bundle.tar.gz');
   return async (groups: object) => {
-    for (const part of PARTS) Object.assign(part, { 1: () => Promise.resolve(part[0] === 'groups' ? groups : {}) });
+    for (const part of PARTS.filter(([name]) => name !== realPart)) {
+      Object.assign(part, { 1: () => Promise.resolve(part[0] === 'groups' ? groups : {}) });
+    }
     rmSync(file, { force: true });
     const { warnings } = await writeBundle(cluster, { say() {}, complain() {} }, file);
     return { warnings, tar: gunzipSync(readFileSync(file)) };
@@ -56,4 +60,12 @@ test('an archive of any size ends with two empty blocks', async (t) => {
     const { tar } = await write({ filler: 'x'.repeat(512 * blocks) });
     deepEqual(tar.subarray(-1024), Buffer.alloc(1024), `with ${blocks} more blocks`);
   }
+});
+
+test('the transactions of a broker without ListTransactions are unsupported, and no problem', async (t) => {
+  const askAny = ({ request }: { request: unknown }) =>
+    request === listTransactionsRequest ? Promise.reject(new AdminError('unsupported', 'too old')) : {};
+  const { warnings, tar } = await bundleWriter(t, 'transactions', { askAny })({});
+  deepEqual(warnings, []);
+  match(tar.toString(), /"unsupported": \[\s*"transactions"\s*\]/);
 });
