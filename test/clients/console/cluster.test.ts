@@ -553,6 +553,26 @@ describe('the console of a cluster', { skip }, () => {
     await ui.press('Close');
   });
 
+  test('an unclean election is refused if its warnings have grown since the preview', async () => {
+    const partitions = [{ topic: 'orders', partition: 0, error: null }];
+    const dryRuns: unknown[] = [];
+    const answer = (route: Route) => {
+      const warnings = dryRuns.length === 0 ? [] : ['orders-0: the replicas that answered are empty'];
+      dryRuns.push((route.request().postDataJSON() as { dryRun: unknown }).dryRun);
+      return route.fulfill({ json: { partitions, warnings } });
+    };
+    await ui.page.route('**/elections', answer);
+    await ui.visit('cluster');
+    await ui.press('Elect leaders');
+    await ui.fill({ 'New leader': ['unclean'] });
+    await ui.press('Show the effect');
+    await ui.press('Elect');
+    await ui.see('more records could be lost by now');
+    deepEqual(dryRuns, [true, true]);
+    await ui.press('Close');
+    await ui.page.unroute('**/elections', answer);
+  });
+
   test('the list of groups quotes a padded name', async () => {
     const figures = { members: 0, topicCount: 0, lagRecords: 0, lagSeconds: 0, trend: [] };
     const items = [{ id: 'padded ', type: 'classic', state: 'Empty', topics: [], ...figures }];
