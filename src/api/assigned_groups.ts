@@ -1,4 +1,4 @@
-/** What the APIs of consumer groups (KIP-848) and streams groups (KIP-1071) check on the receiving shard. */
+/** What the APIs of consumer groups (KIP-848), share groups (KIP-932) and streams groups (KIP-1071) check on the receiving shard. */
 import type { ByteReader } from '../base/bytes.ts';
 import type { EncodedCall } from '../calls/call_kind.ts';
 import { codecOf } from '../protocol/codec.ts';
@@ -15,7 +15,7 @@ import { logTurnedOff } from './unserved.ts';
 
 type GroupProtocol = keyof typeof FEATURE_OF;
 
-const FEATURE_OF = { consumer: 'group.version', streams: 'streams.version' } as const;
+const FEATURE_OF = { consumer: 'group.version', share: 'share.version', streams: 'streams.version' } as const;
 
 /**
  * Returns a handler that passes heartbeats to their coordinator, unless the protocol is turned off or the ACLs deny them.
@@ -48,15 +48,17 @@ export function groupHeartbeatHandler<Q extends Fields, R extends Fields>(
 /** Returns the error for all requests of a protocol that an operator has turned off, or null. */
 export function turnedOff(protocol: GroupProtocol, { node, image }: ApiHost) {
   const feature = FEATURE_OF[protocol];
-  const isListed = node.groupProtocols.includes(protocol);
+  // As in Apache Kafka, only the feature decides on share groups.
+  const isListed = protocol === 'share' || node.groupProtocols.includes(protocol);
   if (isListed && image.features.level(feature) > 0) return null;
   const remedy = isListed
     ? `run "millrace cluster features --set ${feature}=1"`
     : `add ${protocol} to group.coordinator.rebalance.protocols of the brokers`;
-  return {
-    errorCode: ErrorCode.UNSUPPORTED_VERSION,
-    errorMessage: `group.protocol=${protocol} is turned off: ${remedy}, or set group.protocol=classic in the client.`,
-  };
+  const errorMessage =
+    protocol === 'share'
+      ? `Share groups are turned off: ${remedy}.`
+      : `group.protocol=${protocol} is turned off: ${remedy}, or set group.protocol=classic in the client.`;
+  return { errorCode: ErrorCode.UNSUPPORTED_VERSION, errorMessage };
 }
 
 /** Returns the error if the client may not be a member of the group, or may not describe one of the topics. */

@@ -100,13 +100,22 @@ import { describeThreadsHandler } from './20012_describe_threads.ts';
 import { describeEventsHandler } from './20013_describe_events.ts';
 import { describeTrafficHandler } from './20014_describe_traffic.ts';
 import { describeCommitsHandler } from './20015_describe_commits.ts';
+import { shareGroupHeartbeatHandler } from './76_share_group_heartbeat.ts';
+import { shareGroupDescribeHandler } from './77_share_group_describe.ts';
+import { shareFetchHandler } from './78_share_fetch.ts';
+import { shareAcknowledgeHandler } from './79_share_acknowledge.ts';
+import { describeShareGroupOffsetsHandler } from './90_describe_share_group_offsets.ts';
+import { alterShareGroupOffsetsHandler } from './91_alter_share_group_offsets.ts';
+import { deleteShareGroupOffsetsHandler } from './92_delete_share_group_offsets.ts';
 import type { ApiHandler } from './host.ts';
+import { ShareRequests } from './share/share_requests.ts';
 import { apiTable } from './table.ts';
 
 /** The handlers of one shard, by API key. Each shard has its own, because some of them have state. */
 export class ApiHandlers {
   readonly produce = new ProduceHandler();
   readonly fetch = new FetchHandler();
+  readonly shares = new ShareRequests();
   readonly #byKey: ReadonlyMap<number, ApiHandler> = new Map<number, ApiHandler>([
     [ApiKey.Produce, this.produce],
     [ApiKey.Fetch, this.fetch],
@@ -180,6 +189,10 @@ export class ApiHandlers {
     [ApiKey.AssignReplicasToDirs, assignReplicasToDirsHandler],
     [ApiKey.ListConfigResources, listConfigResourcesHandler],
     [ApiKey.DescribeTopicPartitions, new DescribeTopicPartitionsHandler()],
+    [ApiKey.ShareGroupHeartbeat, shareGroupHeartbeatHandler],
+    [ApiKey.ShareGroupDescribe, shareGroupDescribeHandler],
+    [ApiKey.ShareFetch, shareFetchHandler(this.shares)],
+    [ApiKey.ShareAcknowledge, shareAcknowledgeHandler(this.shares)],
     [ApiKey.AddRaftVoter, addRaftVoterHandler],
     [ApiKey.RemoveRaftVoter, removeRaftVoterHandler],
     [ApiKey.UpdateRaftVoter, updateRaftVoterHandler],
@@ -190,6 +203,9 @@ export class ApiHandlers {
     [ApiKey.ReadShareGroupStateSummary, readShareGroupStateSummaryHandler],
     [ApiKey.StreamsGroupHeartbeat, streamsGroupHeartbeatHandler],
     [ApiKey.StreamsGroupDescribe, streamsGroupDescribeHandler],
+    [ApiKey.DescribeShareGroupOffsets, describeShareGroupOffsetsHandler],
+    [ApiKey.AlterShareGroupOffsets, alterShareGroupOffsetsHandler],
+    [ApiKey.DeleteShareGroupOffsets, deleteShareGroupOffsetsHandler],
     [ApiKey.StreamsGroupTopologyDescriptionUpdate, streamsGroupTopologyDescriptionUpdateHandler],
     [ApiKey.UnregisterController, unregisterControllerHandler],
     [ApiKey.Probe, probeHandler],

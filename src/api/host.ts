@@ -1,5 +1,6 @@
 import type { CoordinatorTopicSize } from '../config/coordinator_topics.ts';
 import type { DynamicConfigs } from '../config/dynamic_configs.ts';
+import type { ShareSettings } from '../config/group_settings.ts';
 import type { CallHeader } from '../calls/call_header.ts';
 import type { ProducerIds } from '../calls/producer_ids.ts';
 import type { TopicDefaults, TransactionConfig, WrittenConfig } from '../config/node_config.ts';
@@ -239,6 +240,9 @@ export interface NodeView {
   readonly fetchBytesMax: number;
   /** `group.coordinator.rebalance.protocols` */
   readonly groupProtocols: readonly string[];
+  /** `group.share.max.share.sessions` */
+  readonly shareSessionsMax: number;
+  shareSettings(groupId: string): ShareSettings;
   /** Whether `replica.selector.class` is set, which has no effect. */
   readonly hasReplicaSelector: boolean;
   /** Returns true the first time that any shard asks about `kind`, a number below `UNSERVED_KINDS`. */

@@ -29,7 +29,7 @@ export interface RequestOrigin {
   software?: ClientSoftware;
   /** Set by the handler of Produce while records wait for a log. The connection is then read further ahead. */
   awaitsLog?: boolean;
-  /** Until then, the connection must not move, because only this shard remembers its rejected batches. */
+  /** Until then, the connection must not move, because only this shard remembers its rejected batches or its share sessions. */
   staysUntilMs?: number;
   /** The index of the partition at which the last Fetch without a session ran out of memory, or 0. */
   fetchCursor?: number;

@@ -3,23 +3,19 @@ import type { ApiHost } from './host.ts';
 import type { Request } from './request.ts';
 import { apiTable } from './table.ts';
 
-/** What clients ask for, and what their users can do instead. `apis` matches the names of the requests that belong to it. */
+/** What clients ask for, and what their users can do instead. */
 const FEATURES = {
-  shareGroups: { what: 'share groups', remedy: 'use a consumer group', apis: /Share/ },
   sasl: {
     what: 'SASL on a listener without it',
     remedy: "set the client's security.protocol to that of the listener, or connect to a listener with SASL",
-    apis: null,
   },
   nearbyReplica: {
     what: 'a replica in its rack',
     remedy: 'remove replica.selector.class, because consumers always read from the leader',
-    apis: null,
   },
   directoryMoves: {
     what: 'a move of a replica to another log directory of its broker',
     remedy: 'write "any" or the present directory into log_dirs of the reassignment',
-    apis: null,
   },
 } as const;
 
@@ -31,7 +27,7 @@ const FEATURE_NAMES = Object.keys(FEATURES) as readonly UnservedFeature[];
  * kind 255, and the features and the group protocols follow.
  */
 const API_KINDS = 256;
-const GROUP_PROTOCOLS = ['consumer', 'streams'] as const;
+const GROUP_PROTOCOLS = ['consumer', 'share', 'streams'] as const;
 
 export const UNSERVED_KINDS = API_KINDS + FEATURE_NAMES.length + GROUP_PROTOCOLS.length;
 
@@ -51,7 +47,7 @@ export function unservedLogger(feature: UnservedFeature, request: Request, host:
   return () => logOnce(API_KINDS + FEATURE_NAMES.indexOf(feature), what, remedy, request, host, client);
 }
 
-/** Logs a request whose API or version is not offered, once for each API or for the feature that it belongs to. */
+/** Logs a request whose API or version is not offered, once for each API. */
 export function logUnservedApi(request: Request, host: ApiHost): void {
   const { apiKey, apiVersion } = request;
   const name = apiName(apiKey);
@@ -61,9 +57,7 @@ export function logUnservedApi(request: Request, host: ApiHost): void {
     const remedy = `use a client that knows one of the versions ${served.minVersion} to ${served.maxVersion}`;
     return logOnce(kind, `${name} version ${apiVersion}`, remedy, request, host);
   }
-  const feature = FEATURE_NAMES.find((one) => FEATURES[one].apis?.test(name) === true);
-  if (feature !== undefined) logUnserved(feature, request, host);
-  else logOnce(kind, name, 'turn off what needs this request in the client', request, host);
+  logOnce(kind, name, 'turn off what needs this request in the client', request, host);
 }
 
 /** Logs that a client wants a group protocol that an operator has turned off, once for the node. */

@@ -86,6 +86,11 @@ import {
   assignReplicasToDirsRequest,
   assignReplicasToDirsResponse,
 } from '../protocol/schema/73_assign_replicas_to_dirs.ts';
+import {
+  shareGroupHeartbeatRequest,
+  shareGroupHeartbeatResponse,
+} from '../protocol/schema/76_share_group_heartbeat.ts';
+import { shareGroupDescribeRequest, shareGroupDescribeResponse } from '../protocol/schema/77_share_group_describe.ts';
 import { addRaftVoterRequest, addRaftVoterResponse } from '../protocol/schema/80_add_raft_voter.ts';
 import { removeRaftVoterRequest, removeRaftVoterResponse } from '../protocol/schema/81_remove_raft_voter.ts';
 import { updateRaftVoterRequest, updateRaftVoterResponse } from '../protocol/schema/82_update_raft_voter.ts';
@@ -117,6 +122,18 @@ import {
   streamsGroupDescribeRequest,
   streamsGroupDescribeResponse,
 } from '../protocol/schema/89_streams_group_describe.ts';
+import {
+  describeShareGroupOffsetsRequest,
+  describeShareGroupOffsetsResponse,
+} from '../protocol/schema/90_describe_share_group_offsets.ts';
+import {
+  alterShareGroupOffsetsRequest,
+  alterShareGroupOffsetsResponse,
+} from '../protocol/schema/91_alter_share_group_offsets.ts';
+import {
+  deleteShareGroupOffsetsRequest,
+  deleteShareGroupOffsetsResponse,
+} from '../protocol/schema/92_delete_share_group_offsets.ts';
 import {
   unregisterControllerRequest,
   unregisterControllerResponse,
@@ -174,6 +191,16 @@ import {
 import { logEndRequest, logEndResponse, ownerRequest, ownerResponse } from './partition_calls.ts';
 import { issuerKeysRequest, issuerKeysResponse } from './issuer_calls.ts';
 import { repairRequest, repairResponse } from './repair_calls.ts';
+import {
+  acknowledgeRequest,
+  acquireRequest,
+  acquireResponse,
+  endSessionRequest,
+  giveBackRequest,
+  lettersRequest,
+  shareOutcome,
+  wakeRequest,
+} from './share_calls.ts';
 
 /** Every call between threads, by name, with its route and its messages. */
 export const Call = numbered({
@@ -192,6 +219,15 @@ export const Call = numbered({
   ConsumerGroupDescribe: call('group coordinator', consumerGroupDescribeRequest, consumerGroupDescribeResponse),
   StreamsGroupHeartbeat: call('group coordinator', streamsGroupHeartbeatRequest, streamsGroupHeartbeatResponse),
   StreamsGroupDescribe: call('group coordinator', streamsGroupDescribeRequest, streamsGroupDescribeResponse),
+  ShareGroupHeartbeat: call('group coordinator', shareGroupHeartbeatRequest, shareGroupHeartbeatResponse),
+  ShareGroupDescribe: call('group coordinator', shareGroupDescribeRequest, shareGroupDescribeResponse),
+  DescribeShareGroupOffsets: call(
+    'group coordinator',
+    describeShareGroupOffsetsRequest,
+    describeShareGroupOffsetsResponse,
+  ),
+  AlterShareGroupOffsets: call('group coordinator', alterShareGroupOffsetsRequest, alterShareGroupOffsetsResponse),
+  DeleteShareGroupOffsets: call('group coordinator', deleteShareGroupOffsetsRequest, deleteShareGroupOffsetsResponse),
   ListGroups: call('shard', listGroupsRequest, listGroupsResponse),
   /** Returns the other unfenced brokers that do not list an API, and those that have not answered. */
   FindMissingApi: call(
@@ -222,6 +258,19 @@ export const Call = numbered({
     readShareGroupStateSummaryRequest,
     readShareGroupStateSummaryResponse,
   ),
+
+  // Share partitions.
+  /** Is answered at once, also without records. */
+  AcquireRecords: call('partition owner', acquireRequest, acquireResponse),
+  /** Is answered when the share coordinator has stored the acknowledgements. */
+  AcknowledgeRecords: call('partition owner', acknowledgeRequest, shareOutcome),
+  /** For acquired records that were not sent. */
+  GiveBackRecords: call('partition owner', giveBackRequest, shareOutcome),
+  EndShareSession: call('shard', endSessionRequest, shareOutcome),
+  /** From an owner to the shard that has the session: the partition may have records. */
+  WakeShareSession: call('shard', wakeRequest, shareOutcome),
+  /** Appends a batch of dead letters, and is answered when that is committed. */
+  AppendLetters: call('partition owner', lettersRequest, shareOutcome),
 
   // Questions about one partition.
   /** The argument is the offset before which records are deleted. Returns the low watermark. */

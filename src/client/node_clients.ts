@@ -22,8 +22,8 @@ export function fetcherClient(ports: ClientPorts, nodeId: number, limits: Limits
   return nodeClient(ports, `broker-${nodeId}-fetcher-0`, limits);
 }
 
-/** Creates a client with which a shard sends the markers of transactions, or verifies them. Its id ends with `job`. */
-export function transactionClient(ports: ClientPorts, nodeId: number, job: string, limits: Limits): Peers {
+/** Creates a client with which a shard asks other brokers, for transactions or share groups. Its id ends with `job`. */
+export function brokerClient(ports: ClientPorts, nodeId: number, job: string, limits: Limits): Peers {
   return nodeClient(ports, `broker-${nodeId}-${job}`, limits);
 }
 

@@ -29,8 +29,30 @@ export interface StreamsSettings extends MembershipSettings {
   readonly rackAwareTags: readonly string[];
 }
 
+export interface ShareSettings extends MembershipSettings {
+  readonly lockMs: number;
+  readonly mayRenew: boolean;
+  readonly deliveryCountMax: number;
+  /** Records of one partition that may be in flight. */
+  readonly recordLocksMax: number;
+  readonly readsCommitted: boolean;
+  /** A partition without progress begins with the records of this age: 0 for `latest`, Infinity for `earliest`. */
+  readonly startAgeMs: number;
+  /** Empty if the group has no dead letters. */
+  readonly deadLetterTopic: string;
+  readonly deadLetterPrefix: string;
+  readonly createsDeadLetterTopic: boolean;
+  /** Whether a dead letter has the key and the value of its record. */
+  readonly copiesRecords: boolean;
+  readonly backoffMs: number;
+  readonly backoffMsMax: number;
+  /** Whether the header `millrace.deliver.at` counts. */
+  readonly delaysRecords: boolean;
+}
+
 export interface GroupSettings {
   readonly consumer: ConsumerSettings;
+  readonly share: ShareSettings;
   readonly streams: StreamsSettings;
 }
 
@@ -45,8 +67,12 @@ export function groupSettings(
 ): GroupSettings {
   const ofBroker = (name: string): ConfigValue => presentValue(name, written, dynamic);
   const value = (name: string): ConfigValue => {
-    const parsed = own.has(name) ? parseConfigValue(findGroupConfig(name)!, own.get(name)!) : null;
-    return parsed === null || parsed instanceof InvalidValue ? ofBroker(`group.${name}`) : parsed;
+    const key = findGroupConfig(name)!;
+    const parsed = own.has(name) ? parseConfigValue(key, own.get(name)!) : null;
+    if (parsed !== null && !(parsed instanceof InvalidValue)) return parsed;
+    return (
+      ofBroker(`group.${name}`) ?? (key.default === null ? null : (parseConfigValue(key, key.default) as ConfigValue))
+    );
   };
   const number = (name: string): number => {
     const { min, max } = GROUP_BOUNDS[name] ?? { min: null, max: null };
@@ -76,6 +102,22 @@ export function groupSettings(
       migrationPolicy: policy.toLowerCase() as ConsumerSettings['migrationPolicy'],
       regexRefreshIntervalMs: ofBroker('group.consumer.regex.refresh.interval.ms') as number,
     },
+    share: {
+      ...membership('share'),
+      lockMs: number('share.record.lock.duration.ms'),
+      mayRenew: value('share.renew.acknowledge.enable') === true,
+      deliveryCountMax: number('share.delivery.count.limit'),
+      recordLocksMax: number('share.partition.max.record.locks'),
+      readsCommitted: value('share.isolation.level') === 'read_committed',
+      startAgeMs: startAgeOf(value('share.auto.offset.reset') as string),
+      deadLetterTopic: value('errors.deadletterqueue.topic.name') as string,
+      deadLetterPrefix: ofBroker('errors.deadletterqueue.topic.name.prefix') as string,
+      createsDeadLetterTopic: ofBroker('errors.deadletterqueue.auto.create.topics.enable') === true,
+      copiesRecords: value('errors.deadletterqueue.copy.record.enable') === true,
+      backoffMs: number('millrace.share.backoff.ms'),
+      backoffMsMax: number('millrace.share.backoff.max.ms'),
+      delaysRecords: value('millrace.share.delay.enable') === true,
+    },
     streams: {
       ...membership('streams'),
       standbyReplicas: number('streams.num.standby.replicas'),
@@ -86,6 +128,15 @@ export function groupSettings(
     },
   };
 }
+
+/** Reads a valid `share.auto.offset.reset`. */
+function startAgeOf(policy: string): number {
+  if (!policy.includes(':')) return policy.toLowerCase() === 'earliest' ? Infinity : 0;
+  const parts = policy.toUpperCase().matchAll(/([\d.]+)([DHMS])/g);
+  return parts.reduce((sum, [, count, unit]) => sum + Number(count) * UNIT_MS[unit!]!, 0);
+}
+
+const UNIT_MS: Readonly<Record<string, number>> = { D: 86_400_000, H: 3_600_000, M: 60_000, S: 1000 };
 
 /** Warns of values that Millrace cannot follow. */
 export function checkGroupKeys(values: ConfigValues, findings: Findings): void {

@@ -2,7 +2,7 @@ import { type BrokerRow, type ConfigKey, type ConfigType, type RareColumns, type
 import { EFFECTS, TOPIC_EFFECTS } from './effects.ts';
 import { AUTHORIZER_EFFECTS, AUTHORIZER_KEYS } from './keys/authorizer.ts';
 import { CLIENT_METRICS_EFFECTS, CLIENT_METRICS_KEYS } from './keys/client_metrics.ts';
-import { GROUP_CONFIG_KEYS } from './keys/group_config.ts';
+import { GROUP_CONFIG_EFFECTS, GROUP_CONFIG_KEYS } from './keys/group_config.ts';
 import { MILLRACE_EFFECTS, MILLRACE_KEYS } from './keys/millrace.ts';
 import { TELEMETRY_EFFECTS, TELEMETRY_KEYS } from './keys/telemetry.ts';
 import { STORED_EFFECTS, STORED_KEYS } from './keys/replication.ts';
@@ -51,7 +51,7 @@ export const TOPIC_CONFIGS: readonly ConfigKey[] = TOPIC_KEYS.map((row) =>
 
 /** Every group config, sorted by name. The synonym is the broker key that supplies its default, and has the same effect. */
 export const GROUP_CONFIGS: readonly ConfigKey[] = GROUP_CONFIG_KEYS.map((row) =>
-  topicKey(row, row[5].length === 1 ? (EFFECTS[row[5][0]] ?? null) : null),
+  topicKey(row, (row[5].length === 1 ? EFFECTS[row[5][0]] : GROUP_CONFIG_EFFECTS[row[0]]) ?? null),
 ).sort(byName);
 
 /** Every config of client metrics subscriptions (KIP-714), sorted by name. */

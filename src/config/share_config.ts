@@ -16,6 +16,8 @@ export interface ShareConfig {
   readonly pruneIntervalMs: number;
   /** `share.coordinator.write.timeout.ms` */
   readonly writeTimeoutMs: number;
+  /** `group.share.max.share.sessions` */
+  readonly sessionsMax: number;
   /** `millrace.shares.bytes.max`: memory of each shard for share partitions, beyond which new ones are rejected. */
   readonly bytesMax: number;
   /** Memory of each shard up to which stored share partitions are loaded. The heap of a shard has space for it. */
@@ -32,6 +34,7 @@ export function readShares(values: ConfigValues): ShareConfig {
     updatesPerSnapshot: values.number('share.coordinator.snapshot.update.records.per.snapshot'),
     pruneIntervalMs: values.number('share.coordinator.state.topic.prune.interval.ms'),
     writeTimeoutMs: values.number('share.coordinator.write.timeout.ms'),
+    sessionsMax: values.number('group.share.max.share.sessions'),
     bytesMax,
     // A shard takes over from brokers that fail.
     loadedBytesMax: 4 * bytesMax,

@@ -1,4 +1,4 @@
-/** Responses that reject a request of a consumer or streams group. Both the receiving shard and the coordinator send them. */
+/** Responses that reject a request of a consumer, share or streams group. Both the receiving shard and the coordinator send them. */
 import { ErrorCode } from './errors.ts';
 
 export interface GroupError {

@@ -1,4 +1,4 @@
-/** What the five requests to a share coordinator have in common (KIP-932). */
+/** What the requests of share groups have in common (KIP-932). */
 import { isUuid, type Uuid } from '../base/uuid.ts';
 import { errorMessage as usualMessage, type ErrorCode } from './errors.ts';
 
@@ -7,6 +7,49 @@ export interface SharePartition {
   readonly groupId: string;
   readonly topicId: Uuid;
   readonly partition: number;
+}
+
+/** Each call about a share partition repeats the id of its group. */
+export const SHARE_GROUP_ID_LENGTH_MAX = 1024;
+
+/** `archiving` waits for its dead letter (KIP-1191). `acquired` is never stored. */
+export const DeliveryState = { available: 0, acquired: 1, acknowledged: 2, archiving: 3, archived: 4 } as const;
+export type DeliveryState = (typeof DeliveryState)[keyof typeof DeliveryState];
+
+/** With `gap`, a consumer reports an acquired offset that has no record. */
+export const AcknowledgeType = { gap: 0, accept: 1, release: 2, reject: 3, renew: 4 } as const;
+
+/** The header of a record with the time before which it is not delivered: milliseconds since 1970, as text. */
+export const DELIVER_AT_HEADER = 'millrace.deliver.at';
+
+/** The headers of a dead letter. All values are text. */
+export const LETTER_HEADERS = {
+  topic: '__dlq.errors.topic',
+  partition: '__dlq.errors.partition',
+  offset: '__dlq.errors.offset',
+  group: '__dlq.errors.group',
+  deliveryCount: '__dlq.errors.delivery.count',
+  message: '__dlq.errors.message',
+} as const;
+
+export interface OffsetRange {
+  readonly firstOffset: number;
+  readonly lastOffset: number;
+}
+
+export interface AcquiredRange extends OffsetRange {
+  readonly deliveryCount: number;
+}
+
+export interface Acknowledgement extends OffsetRange {
+  /** One type for all offsets, or one for each. */
+  readonly acknowledgeTypes: readonly number[];
+}
+
+/** Consecutive offsets whose records are stored in the same state. */
+export interface StateBatch extends OffsetRange {
+  readonly deliveryState: number;
+  readonly deliveryCount: number;
 }
 
 export interface ShareStateRequest<Partition = { readonly partition: number }> {

@@ -192,8 +192,7 @@ export class Dispatcher {
       if (this.#waitsFor(requestsMaxFor(apiKey), connection)) return;
       connection.lacksRoomSinceMs = Infinity;
       if (!this.#lateRequests.admit(connection, apiKey)) return;
-      const isHeartbeat = apiKey === ApiKey.ConsumerGroupHeartbeat || apiKey === ApiKey.StreamsGroupHeartbeat;
-      if (isHeartbeat && !this.#heartbeats.admit(connection)) return;
+      if (HEARTBEATS.has(apiKey) && !this.#heartbeats.admit(connection)) return;
       const mustWait = begun === REQUESTS_A_TURN || (isLogin && this.#loginWork.isTurnUsed);
       const request = mustWait ? null : this.#pool.take(apiKey);
       if (request === null) {
@@ -385,6 +384,11 @@ const SPACE_STALL = 'memory for responses';
 const LACKS_SPACE =
   'new requests wait, because responses to slow readers hold the memory; look for slow consumers of large batches, above all with TLS, or raise millrace.arena.bytes';
 const REQUESTS_A_TURN = 256;
+const HEARTBEATS: ReadonlySet<number> = new Set([
+  ApiKey.ConsumerGroupHeartbeat,
+  ApiKey.ShareGroupHeartbeat,
+  ApiKey.StreamsGroupHeartbeat,
+]);
 /** Requests that the receiving shard does not keep as objects, or that have a limit of their own. */
 const NOT_COUNTED: ReadonlySet<number> = new Set([
   ApiKey.SaslHandshake,
@@ -394,6 +398,5 @@ const NOT_COUNTED: ReadonlySet<number> = new Set([
   ApiKey.TxnOffsetCommit,
   ApiKey.JoinGroup,
   ApiKey.SyncGroup,
-  ApiKey.ConsumerGroupHeartbeat,
-  ApiKey.StreamsGroupHeartbeat,
+  ...HEARTBEATS,
 ]);

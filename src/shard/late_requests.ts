@@ -101,6 +101,7 @@ export const CHANGES: ReadonlySet<number> = new Set([
   ApiKey.RenewDelegationToken,
   ApiKey.ExpireDelegationToken,
   ApiKey.OffsetCommit,
+  ApiKey.AlterShareGroupOffsets,
   ApiKey.InitProducerId,
   ApiKey.AddPartitionsToTxn,
   ApiKey.AddOffsetsToTxn,

@@ -14,6 +14,7 @@ export function nodeView(
   { config, clusterId, incarnationId, ports, knownController, unservedKinds }: ShardBoot,
   metadata: MetadataFollower,
   network: Network,
+  shareSettings: NodeView['shareSettings'],
 ): NodeView {
   const chosen = new ListenerPorts(ports);
   const controller = new KnownController(knownController);
@@ -27,6 +28,8 @@ export function nodeView(
     written: config.written,
     fetchBytesMax: config.network.fetchBytesMax,
     groupProtocols: config.groupProtocols,
+    shareSessionsMax: config.shares.sessionsMax,
+    shareSettings,
     hasReplicaSelector: config.written.some(({ name, text }) => name === 'replica.selector.class' && text !== ''),
     isFirstUnserved: (kind) => Atomics.load(logged, kind) === 0 && Atomics.exchange(logged, kind, 1) === 0,
     describedPartitionsMax: config.network.describedPartitionsMax,

@@ -42,6 +42,7 @@ import { ThreadMemory } from '../shared-memory/thread_memory.ts';
 import { fitsIntoHeap } from './heap_check.ts';
 import type { AppendRouter, RemoteAppends } from './append_routing.ts';
 import type { Dispatcher } from './dispatch.ts';
+import { SettingsCache } from './groups/settings_cache.ts';
 import { buildNetwork, type NetworkHost, type ShardNetwork } from './network/shard_network.ts';
 import { nodeView } from './node_view.ts';
 import { OvertakenCalls } from './overtaken_calls.ts';
@@ -53,12 +54,13 @@ import { buildServing } from './serving.ts';
 import type { ShardBoot } from './shard_boot.ts';
 import { buildCoordinators, startCoordinator } from './shard_coordinators.ts';
 import { ShardStop } from './shard_stop.ts';
+import { SharePartitions } from './shares/share_partitions.ts';
 import { writingToOwnedLogs } from './transactions/owned_logs.ts';
 import { buildTransactionLinks, type TransactionLinks } from './transactions/transaction_links.ts';
 
 /**
- * One shard. It has five parts: the network (its sockets), the serving of the requests that arrive on them, the
- * replicas that it owns, their coordinators, and the links between transaction coordinators and partitions. Callbacks of
+ * One shard. It has six parts: the network (its sockets), the serving of the requests that arrive on them, the
+ * replicas that it owns, their coordinators and share partitions, and the links between transaction coordinators and partitions. Callbacks of
  * sockets and disks only fill lists. All work is done in turns, in a fixed order, and each step is bounded:
  *
  *     metadata → rings → notices → requests begin → logs are written → responses leave → rings are published → deadlines
@@ -77,6 +79,7 @@ export class Shard implements ChannelHandler {
   readonly #network: ShardNetwork;
   readonly #replicas: ShardReplicas;
   readonly #links: TransactionLinks;
+  readonly #shares: SharePartitions;
   readonly #coordinators: Coordinators;
   readonly #callDispatcher: CallDispatcher;
   readonly #overtaken = new OvertakenCalls();
@@ -125,6 +128,7 @@ export class Shard implements ChannelHandler {
     this.#memory.counters.add(counter.noticesTaken, 1);
     this.#replicas.applier.noticed(slot);
     this.#requests.partitionChanged(slot);
+    this.#shares.noticed(slot);
   };
 
   constructor(ports: ShardPorts, boot: ShardBoot) {
@@ -194,8 +198,10 @@ export class Shard implements ChannelHandler {
     if (boot.earlyListeners) this.#network.gate.configure({ ...config, listeners: boot.earlyListeners });
     const writeMarker = writingToOwnedLogs(this.#replicas, () => this.#coordinators);
     this.#links = buildTransactionLinks(common, writeMarker);
-    this.#coordinators = buildCoordinators(common, this.#replicas, this.#links);
-    const node = nodeView(boot, this.#metadata, ports.network);
+    const shareSettings = new SettingsCache(image, config).ofShareGroup;
+    this.#shares = new SharePartitions({ ...common, replicas: this.#replicas, shareSettings });
+    this.#coordinators = buildCoordinators(common, this.#replicas, this.#links, this.#shares.states);
+    const node = nodeView(boot, this.#metadata, ports.network, shareSettings);
     const { verifier } = this.#links;
     const serving = buildServing({ ...common, node, channels, calls, verifier }, this.#network, this.#replicas);
     this.#dispatcher = serving.dispatcher;
@@ -277,6 +283,7 @@ export class Shard implements ChannelHandler {
     this.#dispatcher.sendChanges();
     memory.stage.enter(LOG);
     this.#links.tick(nowMs);
+    this.#shares.tick(nowMs);
     this.#coordinators.tick(nowMs);
     fetchers.takeResponses(nowMs);
     this.#appends.commit();
@@ -285,6 +292,7 @@ export class Shard implements ChannelHandler {
     // A high watermark that has just advanced may have ended the wait of fetches on this shard.
     memory.notices.take(this.#noticed);
     this.#requests.retryChanged();
+    this.#shares.tick(nowMs);
     connections.sendAll(nowMs, responses);
     memory.flush();
 
@@ -330,7 +338,7 @@ export class Shard implements ChannelHandler {
     const { partitions, replication, fetchers, reading, stalls } = this.#replicas;
     const hasWork =
       connections.hasWork || this.#dispatcher.canResumeWaiting || partitions.hasWork || this.#requests.hasWork;
-    if (hasWork || this.#coordinators.hasWork) return this.wake();
+    if (hasWork || this.#coordinators.hasWork || this.#shares.hasWork) return this.wake();
     if (this.#turnIsDue) return;
     this.#memory.stage.enter(ASLEEP);
     if (!this.#memory.doorbell.arm(this.#hasWork, this.#rung)) return this.wake();
@@ -344,6 +352,7 @@ export class Shard implements ChannelHandler {
       fetchers.nextMs,
       this.#coordinators.nextTickMs(),
       this.#links.nextMs(),
+      this.#shares.nextMs(),
       this.#stop.nextMs,
     );
     if (at >= this.#timerAtMs) return;
@@ -368,11 +377,13 @@ export class Shard implements ChannelHandler {
       replication,
       this.#coordinators,
       this.#links,
+      this.#shares,
     ];
     const ofStalls = stallsExecutor(this.#stalls, nodeId, () => this.#requests.nowMs);
     return new CallDispatcher('shard', [
       ...parts.flatMap((part) => part.executors()),
       ofStalls,
+      this.#requests.handlers.shares.executor(),
       verificationExecutor(this.#appends),
     ]);
   }
@@ -389,6 +400,7 @@ export class Shard implements ChannelHandler {
     this.#replicas.applier.settle();
     this.#coordinators.configured();
     this.#links.metadataChanged();
+    this.#shares.metadataChanged();
     this.#addressQuotas.metadataChanged();
     if (quotas.version !== quotasVersion) this.#network.connections.endAllThrottles();
     this.#creationStalls.metadataChanged(this.#requests.image);
@@ -408,7 +420,10 @@ export class Shard implements ChannelHandler {
     return {
       leaderships: {
         began: (replica) => startCoordinator(this.#coordinators, replica, this.#appends),
-        ended: (replica) => this.#coordinators.resign(replica.identity.slot),
+        ended: ({ identity: { slot } }) => {
+          this.#coordinators.resign(slot);
+          this.#shares.resign(slot);
+        },
       },
       forget: (slot) => this.#requests.forget(slot),
       wakeFetches: (slot) => this.#requests.partitionChanged(slot),
@@ -432,8 +447,12 @@ export class Shard implements ChannelHandler {
       abandon: (connection) => {
         this.#dispatcher.forget(connection);
         this.#requests.abandon(connection);
+        this.#requests.handlers.shares.connectionClosed(connection, this.#requests);
       },
-      stopWaiting: (connection) => this.#requests.stopWaiting(connection),
+      stopWaiting: (connection) => {
+        this.#requests.stopWaiting(connection);
+        this.#requests.handlers.shares.stopWaiting(connection);
+      },
     };
   }
 
@@ -451,6 +470,7 @@ export class Shard implements ChannelHandler {
       stopReading: () => connections.stopReading(),
       drain: (isLate) => {
         this.#requests.answerParked();
+        this.#requests.handlers.shares.stopWaiting();
         this.#coordinators.answerWaiting();
         this.#links.answerWaiting();
         if (isLate) connections.closeAll();
@@ -462,6 +482,7 @@ export class Shard implements ChannelHandler {
       closeLogs: (closed) => {
         fetchers.close();
         this.#links.close();
+        this.#shares.close();
         partitions.closeAll(() => {
           reading.close();
           this.#metadata.close();

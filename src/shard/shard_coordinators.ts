@@ -4,6 +4,7 @@ import type { ThreadCalls } from '../calls/thread_calls.ts';
 import { protectiveConfigs } from '../config/coordinator_topics.ts';
 import type { NodeConfig } from '../config/node_config.ts';
 import { Coordinators } from '../coordinator/coordinators.ts';
+import type { ShareStates } from '../coordinator/group/group_cluster.ts';
 import { groupKind } from '../coordinator/group/group_kind.ts';
 import type { TopicNames } from '../coordinator/group/topic_names.ts';
 import type { CoordinatorLeader } from '../coordinator/record_writer.ts';
@@ -43,6 +44,7 @@ export function buildCoordinators(
   options: ShardCoordinatorsOptions,
   { reading }: ShardReplicas,
   { markers, verifier }: TransactionLinks,
+  shareStates: ShareStates,
 ): Coordinators {
   const { ports, config, memory, image, isMetadataCurrent, stalls, producerIds, wakeUnlessInTurn } = options;
   const { clock, entropy, kernels, codecs, patterns, log } = ports;
@@ -59,6 +61,7 @@ export function buildCoordinators(
     topics,
     cluster,
     creator,
+    shareStates,
     verifier,
     config: config.groups,
   });

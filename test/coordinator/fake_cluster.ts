@@ -1,7 +1,13 @@
+import assert from 'node:assert/strict';
 import type { ClientIdentity } from '../../src/calls/call_header.ts';
-import type { ConsumerSettings, StreamsSettings } from '../../src/config/group_settings.ts';
+import type { ConsumerSettings, ShareSettings, StreamsSettings } from '../../src/config/group_settings.ts';
 import type { Rejection } from '../../src/coordinator/group/assigned/rejections.ts';
-import type { GroupCluster, TopicCreator, WantedTopic } from '../../src/coordinator/group/group_cluster.ts';
+import type {
+  GroupCluster,
+  ShareStates,
+  TopicCreator,
+  WantedTopic,
+} from '../../src/coordinator/group/group_cluster.ts';
 import type { NamedTopic } from '../../src/coordinator/group/topic_names.ts';
 
 const MEMBERSHIP = {
@@ -9,6 +15,32 @@ const MEMBERSHIP = {
   heartbeatIntervalMs: 5000,
   assignmentIntervalMs: 0,
   membersMax: 2 ** 31 - 1,
+};
+
+export const SHARE_SETTINGS: ShareSettings = {
+  ...MEMBERSHIP,
+  lockMs: 30_000,
+  mayRenew: true,
+  deliveryCountMax: 5,
+  recordLocksMax: 2000,
+  readsCommitted: false,
+  startAgeMs: Infinity,
+  deadLetterTopic: '',
+  deadLetterPrefix: 'dlq.',
+  createsDeadLetterTopic: false,
+  copiesRecords: false,
+  backoffMs: 0,
+  backoffMsMax: 300_000,
+  delaysRecords: false,
+};
+
+const noShareGroups = (): never => assert.fail('this test has no share groups');
+
+export const NO_SHARE_STATES: ShareStates = {
+  initialize: noShareGroups,
+  delete: noShareGroups,
+  summarize: noShareGroups,
+  findEnd: noShareGroups,
 };
 
 /** The cluster around a group coordinator. Call `changed` after each change of the topics or of `hidden`. */
@@ -27,6 +59,7 @@ export class FakeCluster implements GroupCluster, TopicCreator {
     acceptableRecoveryLag: 10_000,
     rackAwareTags: [],
   };
+  share = SHARE_SETTINGS;
   unavailable: Rejection | null = null;
   /** A topic that nobody may describe, or a principal and a topic with a space between them. */
   readonly hidden = new Set<string>();
@@ -56,6 +89,10 @@ export class FakeCluster implements GroupCluster, TopicCreator {
 
   consumerSettings(): ConsumerSettings {
     return this.consumer;
+  }
+
+  shareSettings(): ShareSettings {
+    return this.share;
   }
 
   streamsSettings(): StreamsSettings {

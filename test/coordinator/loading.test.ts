@@ -18,7 +18,7 @@ import { offsetFetchRequest, offsetFetchResponse } from '../../src/protocol/sche
 import type { PartitionTable, RowSnapshot } from '../../src/shared-memory/partition_table.ts';
 import { resolveNode } from '../config/sources.ts';
 import { simKernels } from '../simulation/ports/sim_kernels.ts';
-import { FakeCluster } from './fake_cluster.ts';
+import { FakeCluster, NO_SHARE_STATES } from './fake_cluster.ts';
 import { FakeLog } from './fake_log.ts';
 import { batchOf, offsetRecord } from './stored_records.ts';
 
@@ -62,6 +62,7 @@ test('while a huge partition of offsets loads, its groups are told so and others
     topics: { byName: () => undefined, byId: () => undefined },
     cluster,
     creator: cluster,
+    shareStates: NO_SHARE_STATES,
     patterns,
     verifier: { verify() {} },
     config: resolveNode('').groups,

@@ -29,7 +29,7 @@ import { offsetDeleteRequest, offsetDeleteResponse } from '../../src/protocol/sc
 import type { Decoded, Encodable, Fields, Message } from '../../src/protocol/schema_language.ts';
 import { resolveNode } from '../config/sources.ts';
 import { simKernels } from '../simulation/ports/sim_kernels.ts';
-import { FakeCluster } from './fake_cluster.ts';
+import { FakeCluster, NO_SHARE_STATES } from './fake_cluster.ts';
 import { FakeLog } from './fake_log.ts';
 import { GROUP, TOPIC } from './stored_records.ts';
 import { Surveyor } from './surveyor.ts';
@@ -103,6 +103,7 @@ export class GroupMachine {
       },
       cluster: this.cluster,
       creator: this.cluster,
+      shareStates: NO_SHARE_STATES,
       patterns,
       verifier: {
         verify: (verification, done) => {

@@ -6,6 +6,7 @@ import type { Network } from '../../src/port/network.ts';
 import { nodeView } from '../../src/shard/node_view.ts';
 import type { ShardBoot } from '../../src/shard/shard_boot.ts';
 import { resolveNode } from '../config/sources.ts';
+import { SHARE_SETTINGS } from '../coordinator/fake_cluster.ts';
 
 test('of all shards of a node, only the first that meets something unserved logs it', () => {
   const boot = {
@@ -14,8 +15,8 @@ test('of all shards of a node, only the first that meets something unserved logs
     knownController: new SharedArrayBuffer(8),
     unservedKinds: new SharedArrayBuffer(UNSERVED_KINDS),
   } as ShardBoot;
-  const one = nodeView(boot, {} as MetadataFollower, {} as Network);
-  const other = nodeView(boot, {} as MetadataFollower, {} as Network);
+  const one = nodeView(boot, {} as MetadataFollower, {} as Network, () => SHARE_SETTINGS);
+  const other = nodeView(boot, {} as MetadataFollower, {} as Network, () => SHARE_SETTINGS);
   for (const kind of [0, UNSERVED_KINDS - 1]) {
     deepEqual(
       [one, other, one].map((view) => view.isFirstUnserved(kind)),

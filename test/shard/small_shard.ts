@@ -52,6 +52,7 @@ import { allocateSharedMemory, sharedGeometry, type SharedMemory } from '../../s
 import { replicaState, waitingFor } from '../../src/shared-memory/partition_table.ts';
 import { ThreadMemory } from '../../src/shared-memory/thread_memory.ts';
 import { TopicTraffic, topicTrafficBytes } from '../../src/shared-memory/topic_traffic.ts';
+import { SHARE_SETTINGS } from '../coordinator/fake_cluster.ts';
 import { resolveNode } from '../config/sources.ts';
 import { plainLeader } from '../partition/leader_machine.ts';
 import { realCodecs } from '../platform/real_codecs.ts';
@@ -446,6 +447,8 @@ export class SmallShard implements ChannelHandler {
 
 const nodeView: Omit<NodeView, 'hasReplicaSelector' | 'isFirstUnserved'> = {
   groupProtocols: ['classic', 'consumer', 'streams'],
+  shareSessionsMax: 2000,
+  shareSettings: () => SHARE_SETTINGS,
   clusterId: 'cluster',
   nodeId: 1,
   incarnationId: 'process',

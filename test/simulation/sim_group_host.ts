@@ -13,7 +13,7 @@ import { patterns } from '../../src/platform/patterns.ts';
 import { codecOf } from '../../src/protocol/codec.ts';
 import type { Decoded, Encodable, Fields, Message } from '../../src/protocol/schema_language.ts';
 import { ANONYMOUS } from '../../src/security/session.ts';
-import { FakeCluster } from '../coordinator/fake_cluster.ts';
+import { FakeCluster, NO_SHARE_STATES } from '../coordinator/fake_cluster.ts';
 import type { SimEvent } from './ports/event_queue.ts';
 import { SimClock, WallTime } from './ports/sim_clock.ts';
 import { SimEntropy } from './ports/sim_entropy.ts';
@@ -110,6 +110,7 @@ export class SimGroupHost {
       topics: { byName: (name) => this.topics.get(name), byId: (id) => this.topicWithId(id) },
       cluster: this.cluster,
       creator: this.cluster,
+      shareStates: NO_SHARE_STATES,
       patterns,
       verifier: { verify: noTransactions },
       config: this.#config,

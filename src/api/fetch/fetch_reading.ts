@@ -17,6 +17,7 @@ import {
 import { MemoryShortage } from './memory_shortage.ts';
 import type { ApiHost } from '../host.ts';
 import { errorOfRead } from '../leader_check.ts';
+import { HEADROOM, TAILROOM, takePiece } from '../record_pieces.ts';
 import type { Request, ResponsePiece } from '../request.ts';
 
 /** Called when all records for a fetch have been read into the request's pieces. */
@@ -131,11 +132,9 @@ export class FetchReading {
     const isSentFromFile = suitsKernel && (position.batchBytes > 0 || getsEverything);
     if (isSentFromFile && this.#takeRange(request, plan, at, wanted, host)) return true;
     const space = wanted < bytesAhead ? withoutExcess(wanted, position.batchBytes) : wanted;
-    const piece = host.responses.take(HEADROOM + space + TAILROOM);
+    const piece = takePiece(space, host);
     plan.piece[at] = request.pieces.length;
     request.pieces.push(piece);
-    piece.start = HEADROOM;
-    piece.end = HEADROOM;
     const result = this.#result;
     const read = host.reader.read(row, position, end, piece, HEADROOM, space, result);
     if (read === 'later') {
@@ -391,10 +390,6 @@ function withoutExcess(space: number, batchBytes: number): number {
 const ABORTED_BYTES = 64;
 /** Enough for the header of a batch, which states the batch's size. */
 const FIRST_READ_BYTES = 4096;
-/** Space in front of the records for the beginning of the response. */
-const HEADROOM = 512;
-/** Space behind the records for the end of the response. */
-const TAILROOM = 64;
 /** Smaller pieces take a block of this size. */
 const BLOCK_BYTES_MIN = 16 * 1024;
 /**

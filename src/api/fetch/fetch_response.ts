@@ -5,7 +5,8 @@ import { traffic } from '../../shared-memory/topic_traffic.ts';
 import { CurrentLeader, endpointsOf } from '../current_leaders.ts';
 import { COMPARING_TOOL, TOPIC_IDS_FROM, type FetchPlan } from './fetch_plan.ts';
 import type { ApiHost } from '../host.ts';
-import type { Request, ResponsePiece } from '../request.ts';
+import { interleaveRecords } from '../record_pieces.ts';
+import type { Request } from '../request.ts';
 
 /** Writes the responses of fetches. The response of a session contains only the partitions that have changed. */
 export class FetchResponse {
@@ -110,48 +111,6 @@ const ROUTINE_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.INCONSISTENT_TOPIC_ID,
   ErrorCode.OFFSET_OUT_OF_RANGE,
 ]);
-
-/**
- * Copies the part of the response that precedes each piece of records into the space left in front of the piece, and
- * the rest of the response behind the last one. A response with one partition is thus one contiguous range, sent in one
- * write.
- */
-function interleaveRecords(request: Request, splices: readonly number[], host: ApiHost): void {
-  const { pieces, response } = request;
-  if (pieces.length === 0) return;
-  const records = pieces.splice(0);
-  let from = 0;
-  for (let index = 0; index < records.length; index++) {
-    const piece = records[index]!;
-    const splice = splices[index]!;
-    // Many partitions without records can make this part longer than the space. It becomes a piece of its own.
-    if (splice - from > piece.start) pieces.push(pieceOf(response.bytes, from, splice, host));
-    else prepend(piece, response.bytes, from, splice);
-    pieces.push(piece);
-    from = splice;
-  }
-  const last = records[records.length - 1]!;
-  const end = response.position;
-  if (last.range !== null || end - from > last.bytes.length - last.end) {
-    pieces.push(pieceOf(response.bytes, from, end, host));
-  } else {
-    for (let at = from; at < end; at++) last.bytes[last.end++] = response.bytes[at]!;
-  }
-  // The pieces now contain all of the response.
-  response.position = 0;
-}
-
-function pieceOf(bytes: Uint8Array, from: number, to: number, host: ApiHost): ResponsePiece {
-  const piece = host.responses.take(to - from);
-  piece.bytes.set(bytes.subarray(from, to), 0);
-  piece.end = to - from;
-  return piece;
-}
-
-function prepend(piece: ResponsePiece, bytes: Uint8Array, from: number, to: number): void {
-  piece.start -= to - from;
-  for (let index = 0; index < to - from; index++) piece.bytes[piece.start + index] = bytes[from + index]!;
-}
 
 /**
  * Returns the error code for a request of this version. Older clients treat KAFKA_STORAGE_ERROR as final. Like Kafka,

@@ -31,7 +31,7 @@ export class EarlyBatches {
     const { view, recordsStart } = walker;
     const producerId = producerIdAt(view, recordsStart + PRODUCER_ID_AT);
     if (producerId === -1) return;
-    if (origin !== undefined) origin.staysUntilMs = nowMs + KEPT_MS;
+    if (origin !== undefined) origin.staysUntilMs = Math.max(origin.staysUntilMs ?? 0, nowMs + KEPT_MS);
     this.#expire(nowMs);
     const lacksFirst = baseSequenceOf(view, recordsStart) === 0;
     // Each change of a leader rejects many later batches. They must leave room for first ones.

@@ -100,7 +100,7 @@ export class ClientQuotas {
     const { apiKey, apiVersion, response, pieces } = request;
     // The template of its response has the time already.
     if (apiKey === ApiKey.Produce) return;
-    if (apiKey === ApiKey.Fetch) this.#chargeFetch(request, host);
+    if (apiKey === ApiKey.Fetch || apiKey === ApiKey.ShareFetch) this.#chargeFetch(request, host);
     this.checkTime(request, host);
     // A response with records begins in its first piece.
     const { view, start, end } = pieces[0] ?? { view: response.view, start: 0, end: response.position };
@@ -155,7 +155,7 @@ function throttle(request: Request, cause: QuotaMeter, throttleMs: number, host:
 
 /** Whether a request looks like one between brokers. For Fetch, `limitFetch` decides. */
 function claimsToBeOfNode({ apiKey, apiVersion }: Request, { hasIdOfNode }: ClientAccount): boolean {
-  if (apiKey === ApiKey.WriteTxnMarkers || apiKey === ApiKey.DescribeLogEnds) return true;
+  if (ONLY_BETWEEN_BROKERS.has(apiKey)) return true;
   if (apiKey === ApiKey.AddPartitionsToTxn) return apiVersion >= BETWEEN_BROKERS_FROM;
   return hasIdOfNode && ALSO_BETWEEN_BROKERS.has(apiKey);
 }
@@ -168,6 +168,15 @@ function mayActAsNode({ session }: Request, { authorizer }: ApiHost): boolean {
 const FIRST_PRODUCE_WAIT_MS_MAX = 5000;
 /** A login has little time, and its principal is not known yet. */
 const LOGIN: ReadonlySet<number> = new Set([ApiKey.SaslHandshake, ApiKey.SaslAuthenticate, ApiKey.ActAs]);
+const ONLY_BETWEEN_BROKERS: ReadonlySet<number> = new Set([
+  ApiKey.WriteTxnMarkers,
+  ApiKey.DescribeLogEnds,
+  ApiKey.InitializeShareGroupState,
+  ApiKey.ReadShareGroupState,
+  ApiKey.WriteShareGroupState,
+  ApiKey.DeleteShareGroupState,
+  ApiKey.ReadShareGroupStateSummary,
+]);
 /** What both clients and brokers ask of a broker. */
 const ALSO_BETWEEN_BROKERS: ReadonlySet<number> = new Set([
   ApiKey.ApiVersions,

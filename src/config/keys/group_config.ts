@@ -22,6 +22,10 @@ export const GROUP_CONFIG_KEYS = [
   ['consumer.session.timeout.ms', 'INT', '45000', atLeast(1), 'MEDIUM', ['group.consumer.session.timeout.ms']],
   ['errors.deadletterqueue.copy.record.enable', 'BOOLEAN', 'false', ANY, 'MEDIUM', []],
   ['errors.deadletterqueue.topic.name', 'STRING', '', ANY, 'MEDIUM', []],
+  // Like Kafka's internal keys, those of Millrace are listed only if they are set.
+  ['millrace.share.backoff.max.ms', 'INT', '300000', atLeast(0), 'MEDIUM', [], { internal: true }],
+  ['millrace.share.backoff.ms', 'INT', '0', atLeast(0), 'MEDIUM', [], { internal: true }],
+  ['millrace.share.delay.enable', 'BOOLEAN', 'false', ANY, 'MEDIUM', [], { internal: true }],
   ['share.assignment.interval.ms', 'INT', '1000', atLeast(0), 'MEDIUM', ['group.share.assignment.interval.ms']],
   [
     'share.assignor.offload.enable',
@@ -98,3 +102,18 @@ export const GROUP_CONFIG_KEYS = [
     { internal: true },
   ],
 ] as const satisfies readonly TopicRow[];
+
+/** The effects of the group configs that have no broker key. */
+export const GROUP_CONFIG_EFFECTS: Readonly<Partial<Record<(typeof GROUP_CONFIG_KEYS)[number][0], string>>> = {
+  'errors.deadletterqueue.copy.record.enable': 'Whether a dead letter has the key and the value of its record.',
+  'errors.deadletterqueue.topic.name':
+    'The topic that gets a dead letter for each record that the share group rejects, or fails to process in all its deliveries.',
+  'millrace.share.backoff.max.ms': 'The longest back-off of a share group.',
+  'millrace.share.backoff.ms':
+    'How long a released record of a share group waits after its first delivery. Each further delivery doubles that. 0 is no wait.',
+  'millrace.share.delay.enable':
+    'Whether a share group gets a record only at the time in its header millrace.deliver.at (milliseconds since 1970).',
+  'share.auto.offset.reset': 'Where a share group begins in a topic that is new to it.',
+  'share.isolation.level': 'With read_committed, a share group gets only the records of committed transactions.',
+  'share.renew.acknowledge.enable': 'Whether members of a share group may renew their locks.',
+};

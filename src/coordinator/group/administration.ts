@@ -10,6 +10,7 @@ import type { GroupListing } from './group_listing.ts';
 import type { GroupRecord } from './group_records.ts';
 import type { GroupRegistry } from './group_registry.ts';
 import type { OffsetCleanup } from './offset_cleanup.ts';
+import type { ShareOffsets } from './share/share_offsets.ts';
 
 type DescribedGroup = Encodable<typeof describeGroupsResponse>['groups'][number];
 
@@ -17,9 +18,16 @@ type DescribedGroup = Encodable<typeof describeGroupsResponse>['groups'][number]
 export class GroupAdministration {
   readonly #groups: GroupRegistry;
   readonly #cleanup: OffsetCleanup;
+  readonly #shareOffsets: ShareOffsets;
   readonly #records: RecordSink<GroupRecord>;
 
-  constructor(groups: GroupRegistry, cleanup: OffsetCleanup, records: RecordSink<GroupRecord>) {
+  constructor(
+    groups: GroupRegistry,
+    cleanup: OffsetCleanup,
+    shareOffsets: ShareOffsets,
+    records: RecordSink<GroupRecord>,
+  ) {
+    this.#shareOffsets = shareOffsets;
     this.#groups = groups;
     this.#cleanup = cleanup;
     this.#records = records;
@@ -56,7 +64,10 @@ export class GroupAdministration {
     }
     if (group.isBeingDeleted) return answer(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
     if (!group.isEmpty) return answer(ErrorCode.NON_EMPTY_GROUP);
-    this.#cleanup.deleteGroup(group, (errorCode) => answer(storageErrorForClient(errorCode)));
+    const remove = (): void =>
+      this.#cleanup.deleteGroup(group, (errorCode) => answer(storageErrorForClient(errorCode)));
+    if (group.type !== 'share') return remove();
+    this.#shareOffsets.deleteAll(group, (errorCode) => (errorCode === ErrorCode.NONE ? remove() : answer(errorCode)));
   }
 }
 

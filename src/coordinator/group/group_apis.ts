@@ -40,6 +40,10 @@ export const groupApis: readonly CoordinatorApi<GroupCoordinator>[] = [
     execute: (body, client, groups, answer) => groups.consumers.heartbeat(body, client, answer),
     rejection: (_body, errorCode) => consumerRejection({ errorCode }),
   }),
+  memberApi(Call.ShareGroupHeartbeat, {
+    execute: (body, client, groups, answer) => groups.shares.heartbeat(body, client, answer),
+    rejection: (_body, errorCode) => consumerRejection({ errorCode }),
+  }),
   memberApi(Call.StreamsGroupHeartbeat, {
     execute: (body, client, groups, answer) => groups.streams.heartbeat(body, client, answer),
     rejection: (_body, errorCode) => streamsRejection({ errorCode }),
@@ -70,6 +74,16 @@ export const groupApis: readonly CoordinatorApi<GroupCoordinator>[] = [
     execute: (body, _client, groups, answer) => groups.offsetRequests.delete(body, answer),
     rejection: (_body, errorCode) => ({ errorCode, topics: [] }),
   }),
+  groupApi(Call.AlterShareGroupOffsets, {
+    waitsDecoded: true,
+    execute: (body, client, groups, answer) => groups.shareOffsets.alter(body, client, answer),
+    rejection: (_body, errorCode) => ({ errorCode, responses: [] }),
+  }),
+  groupApi(Call.DeleteShareGroupOffsets, {
+    waitsDecoded: true,
+    execute: (body, _client, groups, answer) => groups.shareOffsets.delete(body, answer),
+    rejection: (_body, errorCode) => ({ errorCode, responses: [] }),
+  }),
   // The receiving shard asks for one group at a time. The same holds for the requests below.
   groupApi(Call.DescribeGroups, {
     execute: ({ groups: [groupId] }, { apiVersion }, groups, answer) =>
@@ -84,6 +98,17 @@ export const groupApis: readonly CoordinatorApi<GroupCoordinator>[] = [
     rejection: ({ groupIds: [groupId] }, errorCode) => ({
       groups: [undescribedConsumers(groupId!, { errorCode })],
     }),
+  }),
+  groupApi(Call.ShareGroupDescribe, {
+    execute: ({ groupIds: [groupId] }, _client, groups, answer) =>
+      groups.shares.describe(groupId!, (group) => answer({ groups: [group] })),
+    rejection: ({ groupIds: [groupId] }, errorCode) => ({ groups: [undescribedConsumers(groupId!, { errorCode })] }),
+  }),
+  groupApi(Call.DescribeShareGroupOffsets, {
+    waitsDecoded: true,
+    execute: ({ groups: [asked] }, _client, groups, answer) =>
+      groups.shareOffsets.describe(asked!, (group) => answer({ groups: [group] })),
+    rejection: ({ groups: [asked] }, errorCode) => ({ groups: [{ groupId: asked!.groupId, topics: [], errorCode }] }),
   }),
   groupApi(Call.StreamsGroupDescribe, {
     execute: (body, _client, groups, answer) => groups.streams.describe(body, (group) => answer({ groups: [group] })),

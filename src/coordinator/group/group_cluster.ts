@@ -1,5 +1,6 @@
 import type { ClientIdentity } from '../../calls/call_header.ts';
-import type { ConsumerSettings, StreamsSettings } from '../../config/group_settings.ts';
+import type { ConsumerSettings, ShareSettings, StreamsSettings } from '../../config/group_settings.ts';
+import type { SharePartition } from '../../protocol/share_partition.ts';
 import type { Rejection } from './assigned/rejections.ts';
 import type { AssignedType } from './assigned/record_kind.ts';
 
@@ -8,6 +9,7 @@ export interface GroupCluster {
   /** Returns why a heartbeat for a group of this type, a new one or one that `exists`, must wait, as in a rolling upgrade. Or null. */
   unavailability(type: AssignedType, exists: boolean, isJoining: boolean): Rejection | null;
   consumerSettings(groupId: string): ConsumerSettings;
+  shareSettings(groupId: string): ShareSettings;
   streamsSettings(groupId: string): StreamsSettings;
   /** Changes whenever `metadataHash` may have another result for the same names. */
   readonly layoutVersion: number;
@@ -23,6 +25,22 @@ export interface GroupCluster {
   topicNames(): Iterable<string>;
   /** A denial is not logged. */
   mayDescribe(client: ClientIdentity, topic: string): boolean;
+}
+
+/** Asks the share coordinators and the leaders of partitions, wherever they are. The first three answer in a later event. */
+export interface ShareStates {
+  initialize(key: SharePartition, stateEpoch: number, startOffset: number, done: (outcome: Rejection) => void): void;
+  delete(key: SharePartition, done: (outcome: Rejection) => void): void;
+  summarize(key: SharePartition, done: (summary: StateSummary) => void): void;
+  /** `done` gets the end of the partition's log, or -1. */
+  findEnd(key: SharePartition, done: (offset: number) => void): void;
+}
+
+/** The numbers count only without an error. -1 means unknown. */
+export interface StateSummary extends Rejection {
+  readonly startOffset: number;
+  readonly leaderEpoch: number;
+  readonly deliveryCompleteCount: number;
 }
 
 /** Creates the internal topics of streams groups. */

@@ -20,10 +20,12 @@ import { CommittedOffsets } from './committed_offsets.ts';
 import { GroupWrites } from './assigned/group_writes.ts';
 import type { AssignedRecord } from './assigned/record_kind.ts';
 import { ConsumerGroups } from './consumer/consumer_groups.ts';
-import type { GroupCluster, TopicCreator } from './group_cluster.ts';
+import type { GroupCluster, ShareStates, TopicCreator } from './group_cluster.ts';
 import { Conversions } from './migration/conversions.ts';
 import { EmbeddedProtocol } from './migration/embedded_protocol.ts';
 import { MixedGroups } from './migration/mixed_groups.ts';
+import { ShareGroups } from './share/share_groups.ts';
+import { ShareOffsets } from './share/share_offsets.ts';
 import { StreamsGroups } from './streams/streams_groups.ts';
 import { GroupAccount, type GroupBudget } from './group_budget.ts';
 import { GroupRecordFormat, NO_CHANGE, type GroupRecord, type OffsetRecord } from './group_records.ts';
@@ -50,6 +52,7 @@ export interface GroupCoordinatorOptions extends CoordinatorContext<GroupRecord>
   readonly topics: TopicNames;
   readonly cluster: GroupCluster;
   readonly creator: TopicCreator;
+  readonly shareStates: ShareStates;
   readonly patterns: Patterns;
   readonly verifier: TransactionVerifier;
   readonly config: GroupConfig;
@@ -61,6 +64,8 @@ export class GroupCoordinator implements CoordinatorState<GroupRecord> {
   readonly joining: Joining;
   readonly membership: Membership;
   readonly consumers: ConsumerGroups;
+  readonly shares: ShareGroups;
+  readonly shareOffsets: ShareOffsets;
   readonly streams: StreamsGroups;
   readonly commits: OffsetCommits;
   readonly offsetRequests: OffsetRequests;
@@ -113,6 +118,8 @@ export class GroupCoordinator implements CoordinatorState<GroupRecord> {
       consumerSessions: () => this.consumers.members.sessions,
     });
     this.consumers = new ConsumerGroups({ ...parts, conversions });
+    this.shares = new ShareGroups({ ...parts, conversions });
+    this.shareOffsets = new ShareOffsets({ ...parts, conversions }, this.shares.states);
     this.streams = new StreamsGroups({ ...parts, conversions });
     const mixed = new MixedGroups({ ...parts, embedded, conversions, consumers: this.consumers });
     this.joining = new Joining({ ...parts, mixed });
@@ -120,7 +127,7 @@ export class GroupCoordinator implements CoordinatorState<GroupRecord> {
     this.commits = new OffsetCommits(parts);
     this.offsetRequests = new OffsetRequests(parts);
     this.#cleanup = new OffsetCleanup({ ...parts, bulk });
-    this.administration = new GroupAdministration(groups, this.#cleanup, records);
+    this.administration = new GroupAdministration(groups, this.#cleanup, this.shareOffsets, records);
   }
 
   get isTooLarge(): boolean {
@@ -153,8 +160,6 @@ export class GroupCoordinator implements CoordinatorState<GroupRecord> {
         return this.#replayOffset(record, producerId);
       case 'group':
         return this.#replayGroup(record.group, record.value);
-      case 'share group':
-        return this.#groups.setShareGroup(record.group, record.exists);
       case 'assigned':
         return this.#replayAssigned(record);
       case 'unreadable':
@@ -171,7 +176,7 @@ export class GroupCoordinator implements CoordinatorState<GroupRecord> {
     const wallMs = this.#options.clock.wallMs();
     for (const ids of [this.#offsets.groups(), this.#transactional.groups()]) {
       for (const id of ids) {
-        if (!this.#groups.isShareGroup(id)) this.#groups.ensure(id, wallMs);
+        this.#groups.ensure(id, wallMs);
         yield;
       }
     }
@@ -184,6 +189,7 @@ export class GroupCoordinator implements CoordinatorState<GroupRecord> {
     this.#topicsWithoutId.clear();
     for (const group of this.#groups.all()) {
       if (group.type === 'consumer') this.consumers.loaded(group, this.#hasSkipped);
+      if (group.type === 'share') this.shares.loaded(group, this.#hasSkipped);
       if (group.type === 'streams') this.streams.members.loaded(group, this.#hasSkipped);
       if (group.type !== 'classic' || group.isEmpty) continue;
       for (const member of group.members.values()) this.#rebalances.heard(member);
@@ -203,6 +209,7 @@ export class GroupCoordinator implements CoordinatorState<GroupRecord> {
     this.commits.stop();
     this.joining.stop();
     this.consumers.stop();
+    this.shares.stop();
     this.streams.stop();
     this.#cleanup.stop();
     this.#bulk.stop();

@@ -17,10 +17,11 @@ import type { RecordFormat } from '../coordinator_state.ts';
 import type { OffsetFacts } from './committed_offsets.ts';
 import { assignedRecord, type AssignedRecord } from './assigned/record_kind.ts';
 import { CONSUMER_KINDS } from './consumer/consumer_records.ts';
+import { SHARE_KINDS } from './share/share_records.ts';
 import { STREAMS_KINDS } from './streams/streams_records.ts';
 
 /** A record of `__consumer_offsets`. */
-export type GroupRecord = OffsetRecord | ClassicGroupRecord | ShareGroupRecord | AssignedRecord | UnreadableRecord;
+export type GroupRecord = OffsetRecord | ClassicGroupRecord | AssignedRecord | UnreadableRecord;
 
 export interface OffsetRecord {
   readonly type: 'offset';
@@ -40,15 +41,8 @@ interface ClassicGroupRecord {
   readonly heldBytes?: number;
 }
 
-/** Is only read. */
-interface ShareGroupRecord {
-  readonly type: 'share group';
-  readonly group: string;
-  readonly exists: boolean;
-}
-
 /**
- * A value of a consumer or streams group in an unknown format, as previews of these protocols wrote them. Members restore what it
+ * A value of a consumer, share or streams group in an unknown format, as previews of these protocols wrote them. Members restore what it
  * held by joining again, so it must not keep the offsets of a whole partition from loading.
  */
 interface UnreadableRecord {
@@ -62,8 +56,6 @@ export const RecordNumber = {
   LEGACY_OFFSET_COMMIT: 0,
   OFFSET_COMMIT: 1,
   GROUP_METADATA: 2,
-  /** Main record of a share group. The group exists as long as this record. */
-  SHARE_GROUP: 11,
 } as const;
 
 /** Versions of values, as Apache Kafka 4.3 writes them. Each value begins with its version as int16. */
@@ -88,8 +80,6 @@ export class GroupRecordFormat implements RecordFormat<GroupRecord> {
         return this.#readOffsetRecord(key, value);
       case RecordNumber.GROUP_METADATA:
         return readGroupRecord(key, value);
-      case RecordNumber.SHARE_GROUP:
-        return { type: 'share group', group: key.string(), exists: value !== null };
       default:
         return readAssignedRecord(kind, key, value);
     }
@@ -158,7 +148,7 @@ export function partitionKey(topic: string, partition: number): string {
 
 function readAssignedRecord(number: number, key: ByteReader, value: ByteReader | null): GroupRecord | null | string {
   const kind = ASSIGNED_KINDS.get(number);
-  // This version does not need the other records of share groups, nor kinds of records that later versions may add.
+  // This version does not need kinds of records that later versions may add.
   if (kind === undefined) return null;
   const group = key.string();
   const id = kind.subject === 'group' ? '' : key.string();
@@ -168,7 +158,9 @@ function readAssignedRecord(number: number, key: ByteReader, value: ByteReader |
   return assignedRecord(kind, group, id, stored);
 }
 
-const ASSIGNED_KINDS = new Map([...CONSUMER_KINDS.all, ...STREAMS_KINDS.all].map((kind) => [kind.number, kind]));
+const ASSIGNED_KINDS = new Map(
+  [...CONSUMER_KINDS.all, ...SHARE_KINDS.all, ...STREAMS_KINDS.all].map((kind) => [kind.number, kind]),
+);
 
 function readGroupRecord(key: ByteReader, value: ByteReader | null): ClassicGroupRecord | string {
   const group = readGroupKey(key);

@@ -1,12 +1,12 @@
-import { textBytes } from '../memory_budget.ts';
 import type { Timeline } from '../timeline.ts';
 import type { AssignedType } from './assigned/record_kind.ts';
 import { ConsumerGroup } from './consumer/consumer_group.ts';
+import { ShareGroup } from './share/share_group.ts';
 import { StreamsGroup } from './streams/streams_group.ts';
 import { ClassicGroup } from './classic/classic_group.ts';
-import { objectBytes, type GroupAccount } from './group_budget.ts';
+import type { GroupAccount } from './group_budget.ts';
 
-export type Group = ClassicGroup | ConsumerGroup | StreamsGroup;
+export type Group = ClassicGroup | ConsumerGroup | ShareGroup | StreamsGroup;
 
 /** The groups of one coordinator. */
 export class GroupRegistry {
@@ -16,11 +16,6 @@ export class GroupRegistry {
   readonly #groups = new Map<string, Group>();
   /** Groups that were removed by a record which is not committed yet. They may come back. */
   readonly #leaving = new Map<string, Group>();
-  /**
-   * Ids of share groups, which this version does not serve. No other group may use these ids, because a share group has
-   * more state in another topic.
-   */
-  readonly #shareGroups = new Set<string>();
 
   /** @param displace stops a classic group that must give its id back, and answers its members */
   constructor(timeline: Timeline, account: GroupAccount, displace: (group: ClassicGroup) => void) {
@@ -74,8 +69,8 @@ export class GroupRegistry {
   }
 
   /** Creates a group under a free id, during the replay of its first record. It goes if the log rejects that record. */
-  createAssigned(id: string, type: AssignedType): ConsumerGroup | StreamsGroup {
-    const group = new (type === 'consumer' ? ConsumerGroup : StreamsGroup)(id, this.#timeline, this.#account);
+  createAssigned(id: string, type: AssignedType): ConsumerGroup | ShareGroup | StreamsGroup {
+    const group = new CLASSES[type](id, this.#timeline, this.#account);
     this.#groups.set(id, group);
     const revert = (): void => {
       this.#groups.delete(id);
@@ -105,15 +100,6 @@ export class GroupRegistry {
     if (this.#leaving.get(group.id) === group) this.#leaving.delete(group.id);
     this.#groups.set(group.id, group);
   }
-
-  isShareGroup(id: string): boolean {
-    return this.#shareGroups.has(id);
-  }
-
-  setShareGroup(id: string, exists: boolean): void {
-    if (exists === this.#shareGroups.has(id)) return;
-    if (exists) this.#shareGroups.add(id);
-    else this.#shareGroups.delete(id);
-    this.#account.addStored((exists ? 1 : -1) * (objectBytes.entry + textBytes(id)));
-  }
 }
+
+const CLASSES = { consumer: ConsumerGroup, share: ShareGroup, streams: StreamsGroup } as const;

@@ -204,7 +204,8 @@ export class OffsetCleanup {
     if (!group.isEmpty || (group.type === 'classic' && group.promisedIds.size > 0) || group.isBeingDeleted) {
       return false;
     }
-    if (!groups.has(group) || transactional.hasGroup(group.id)) return false;
+    // A share group has its progress elsewhere, and never expires.
+    if (group.type === 'share' || !groups.has(group) || transactional.hasGroup(group.id)) return false;
     return !offsets.has(group.id);
   }
 

@@ -220,8 +220,8 @@ export class OffsetCommits {
     const { account, groups, warnings } = this.#options;
     const { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch: generation } = request;
     const group = groups.get(groupId);
+    if (group?.type === 'share') return ErrorCode.GROUP_ID_NOT_FOUND;
     if (group === undefined) {
-      if (groups.isShareGroup(groupId)) return ErrorCode.GROUP_ID_NOT_FOUND;
       if (generation >= 0) {
         const { groupNotFoundFrom } = isTransactional ? TRANSACTIONAL : PLAIN;
         return client.apiVersion >= groupNotFoundFrom ? ErrorCode.GROUP_ID_NOT_FOUND : ErrorCode.ILLEGAL_GENERATION;

@@ -1,5 +1,5 @@
 import { ErrorCode } from '../../protocol/errors.ts';
-import type { SharePartition } from '../../protocol/share_partition.ts';
+import type { SharePartition, StateBatch } from '../../protocol/share_partition.ts';
 import { errorAfterOtherWrites } from '../client_errors.ts';
 import type { CoordinatorContext } from '../coordinator_kind.ts';
 import type { CoordinatorState } from '../coordinator_state.ts';
@@ -8,7 +8,7 @@ import { LogUpkeep } from './log_upkeep.ts';
 import type { ShareHost } from './share_host.ts';
 import { shareFormat, snapshotBytesBound, type ShareRecord } from './share_records.ts';
 import { memoryOf, ShareStore, snapshotOf, updated, type ShareState } from './share_store.ts';
-import { combine, type StateBatch } from './state_batches.ts';
+import { combine } from './state_batches.ts';
 
 /** What a request leads to. `state` is for the requests that read, and is missing if the share partition has none. */
 export interface Outcome {

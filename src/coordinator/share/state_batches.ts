@@ -1,11 +1,4 @@
-/** Consecutive offsets whose records are in the same state. */
-export interface StateBatch {
-  readonly firstOffset: number;
-  readonly lastOffset: number;
-  /** 0 available, 2 acknowledged, 3 on the way to the archive, 4 archived. */
-  readonly deliveryState: number;
-  readonly deliveryCount: number;
-}
+import type { StateBatch } from '../../protocol/share_partition.ts';
 
 /**
  * Returns the batches after a change: ascending, without overlaps, and without offsets below `startOffset`.

@@ -29,8 +29,8 @@ export const shareAcknowledgeRequest = message('ShareAcknowledgeRequest', {
       partitions: array({
         partitionIndex: int32({ mapKey: true }),
         acknowledgementBatches: array({
-          firstOffset: int64(),
-          lastOffset: int64(),
+          firstOffset: int64({ clamped: true }),
+          lastOffset: int64({ clamped: true }),
           /** One type for each offset, or a single one for all: 0 gap, 1 accept, 2 release, 3 reject, 4 renew. */
           acknowledgeTypes: array(int8()),
         }),

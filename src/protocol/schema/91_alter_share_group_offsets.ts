@@ -12,7 +12,7 @@ export const alterShareGroupOffsetsRequest = message('AlterShareGroupOffsetsRequ
       topicName: string({ entity: 'topicName', mapKey: true }),
       partitions: array({
         partitionIndex: int32(),
-        startOffset: int64(),
+        startOffset: int64({ clamped: true }),
       }),
     }),
   },

@@ -1,20 +1,15 @@
 import type { ClientIdentity } from '../../calls/call_header.ts';
-import {
-  groupSettings,
-  type ConsumerSettings,
-  type GroupSettings,
-  type StreamsSettings,
-} from '../../config/group_settings.ts';
+import type { ConsumerSettings, ShareSettings, StreamsSettings } from '../../config/group_settings.ts';
 import type { WrittenConfig } from '../../config/node_config.ts';
 import { rejection, type Rejection } from '../../coordinator/group/assigned/rejections.ts';
 import type { AssignedType } from '../../coordinator/group/assigned/record_kind.ts';
 import type { GroupCluster } from '../../coordinator/group/group_cluster.ts';
-import { configResourceType } from '../../metadata/configs_image.ts';
 import type { MetadataImage } from '../../metadata/metadata_image.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
 import type { Authorizer } from '../../security/authorizer/authorizer.ts';
 import { Operation, Resource } from '../../security/authorizer/operations.ts';
 import { Session } from '../../security/session.ts';
+import { SettingsCache } from './settings_cache.ts';
 import { TopicHashes, type TopicHashesOptions } from './topic_hashes.ts';
 import { UpgradeGate, type UpgradeGateOptions } from './upgrade_gate.ts';
 
@@ -32,15 +27,18 @@ export class ClusterView implements GroupCluster {
   readonly #gates: Readonly<Record<AssignedType, UpgradeGate>>;
   /** A session points to what the authorizer remembers of its user. */
   readonly #sessions = new WeakMap<ClientIdentity, Session>();
-  /** By the configs of the group. All groups without configs share an entry. */
-  readonly #settings = new Map<ReadonlyMap<string, string>, GroupSettings>();
-  #configChanges = -1;
+  readonly #settings: SettingsCache;
   #canHash: boolean | null = null;
 
   constructor(options: ClusterViewOptions) {
     this.#options = options;
     this.#hashes = new TopicHashes(options);
-    this.#gates = { consumer: new UpgradeGate('consumer', options), streams: new UpgradeGate('streams', options) };
+    this.#settings = new SettingsCache(options.image, options);
+    this.#gates = {
+      consumer: new UpgradeGate('consumer', options),
+      share: new UpgradeGate('share', options),
+      streams: new UpgradeGate('streams', options),
+    };
   }
 
   get layoutVersion(): number {
@@ -71,11 +69,15 @@ export class ClusterView implements GroupCluster {
   }
 
   consumerSettings(groupId: string): ConsumerSettings {
-    return this.#settingsOf(groupId).consumer;
+    return this.#settings.of(groupId).consumer;
+  }
+
+  shareSettings(groupId: string): ShareSettings {
+    return this.#settings.of(groupId).share;
   }
 
   streamsSettings(groupId: string): StreamsSettings {
-    return this.#settingsOf(groupId).streams;
+    return this.#settings.of(groupId).streams;
   }
 
   metadataHash(topicNames: Iterable<string>): bigint {
@@ -95,20 +97,6 @@ export class ClusterView implements GroupCluster {
       this.#sessions.set(client, session);
     }
     return authorizer.wouldAllow(session, Operation.Describe, Resource.Topic, topic);
-  }
-
-  #settingsOf(groupId: string): GroupSettings {
-    const { image, written, nodeId } = this.#options;
-    const { configs } = image;
-    if (this.#configChanges !== configs.changes) this.#settings.clear();
-    this.#configChanges = configs.changes;
-    const own = configs.of(configResourceType.group, groupId);
-    let settings = this.#settings.get(own);
-    if (settings === undefined) {
-      settings = groupSettings(own, written, configs.ofBroker(nodeId));
-      this.#settings.set(own, settings);
-    }
-    return settings;
   }
 }
 

@@ -22,7 +22,7 @@ export interface UpgradeGateOptions {
 }
 
 /**
- * Lets nobody join a type of group until every unfenced broker lists its heartbeat in ApiVersions. Any of them can become
+ * Lets nobody join a type of group until every unfenced broker lists its API in ApiVersions. Any of them can become
  * the coordinator, and an older one would not know the members.
  *
  * Control asks the brokers. A group that exists has passed the gate before, so only a broker that says that it lacks the API
@@ -83,7 +83,7 @@ export class UpgradeGate {
     ask(
       CONTROL,
       nodeCall(Call.FindMissingApi),
-      (writer) => codecOf(request).encode(writer, 0, { apiKey: HEARTBEATS[this.#type] }),
+      (writer) => codecOf(request).encode(writer, 0, { apiKey: NEEDED_APIS[this.#type] }),
       (answer) => {
         this.#isAsking = false;
         if (brokers !== this.#brokers) return;
@@ -105,7 +105,8 @@ export class UpgradeGate {
 
   #reject(until: string, ids: readonly number[]): Rejection {
     const { log, stalls } = this.#options;
-    const message = `group.protocol=${this.#type} is unavailable until ${until}`;
+    const subject = this.#type === 'share' ? 'the protocol of share groups' : `group.protocol=${this.#type}`;
+    const message = `${subject} is unavailable until ${until}`;
     const brokers = ids.join(', ');
     stalls.show(`upgrade for ${this.#type} groups`, message, { brokers }, { quietMs: QUIET_MS });
     if (!this.#logged.has(until)) log.warn(message, { brokers });
@@ -114,7 +115,12 @@ export class UpgradeGate {
   }
 }
 
-const HEARTBEATS = { consumer: ApiKey.ConsumerGroupHeartbeat, streams: ApiKey.StreamsGroupHeartbeat } as const;
+/** A broker must also serve a share group as the leader of its partitions. */
+const NEEDED_APIS = {
+  consumer: ApiKey.ConsumerGroupHeartbeat,
+  share: ApiKey.ShareFetch,
+  streams: ApiKey.StreamsGroupHeartbeat,
+} as const;
 const NOT_ASKED = rejection(
   ErrorCode.COORDINATOR_NOT_AVAILABLE,
   'The coordinator is asking the other brokers whether they serve this protocol. Try again.',

@@ -4,7 +4,7 @@ import { STALL_PATIENCE_MS } from '../../base/stalls.ts';
 import { nodeCall } from '../../calls/call_header.ts';
 import { Call } from '../../calls/table.ts';
 import { askWith } from '../../calls/thread_calls.ts';
-import { transactionClient } from '../../client/node_clients.ts';
+import { brokerClient } from '../../client/node_clients.ts';
 import { TRANSACTIONS_TOPIC } from '../../metadata/topic_image.ts';
 import type { ErrorOf, TransactionVerifier, Verification } from '../../partition/transaction_verifier.ts';
 import { coordinatorPartition } from '../../protocol/coordinator_partition.ts';
@@ -63,7 +63,7 @@ export class CoordinatorQuestions implements TransactionVerifier {
 
   constructor(options: LinkOptions) {
     const limits = { link: options.link, ...CLIENT_LIMITS };
-    const createClient = () => transactionClient(options.ports, options.config.nodeId, 'txn-verifier', limits);
+    const createClient = () => brokerClient(options.ports, options.config.nodeId, 'txn-verifier', limits);
     this.#options = options;
     this.#lanes = new BrokerLanes(options, createClient);
     this.#slowLanes = new BrokerLanes(options, createClient);

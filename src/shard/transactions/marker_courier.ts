@@ -4,7 +4,7 @@ import { TimerQueue } from '../../base/timer_queue.ts';
 import { clientCall, type CallHeader } from '../../calls/call_header.ts';
 import { Call } from '../../calls/table.ts';
 import { askWith } from '../../calls/thread_calls.ts';
-import { transactionClient } from '../../client/node_clients.ts';
+import { brokerClient } from '../../client/node_clients.ts';
 import type { MarkerSender, PendingMarkers } from '../../coordinator/transaction/marker_sender.ts';
 import type { Marker } from '../../log/transaction_marker.ts';
 import type { TopicPartitions } from '../../partition/transaction_verifier.ts';
@@ -71,7 +71,7 @@ export class MarkerCourier implements MarkerSender {
       const client = { principal: ANONYMOUS, isByToken: false, clientId: sender, address: '', listener: -1 };
       const header = clientCall(Call.WriteTxnMarkers, client, { apiVersion: 2 });
       const limits = { link: options.link, ...CLIENT_LIMITS };
-      const lanes = new BrokerLanes(options, () => transactionClient(ports, config.nodeId, sender, limits));
+      const lanes = new BrokerLanes(options, () => brokerClient(ports, config.nodeId, sender, limits));
       return { index, header, toShards: new Map(), toBrokers: new Map(), lanes };
     });
     this.#stalls = new MarkerStalls(options.stalls);

@@ -1,7 +1,8 @@
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { combine, type StateBatch } from '../../../src/coordinator/share/state_batches.ts';
+import { combine } from '../../../src/coordinator/share/state_batches.ts';
+import type { StateBatch } from '../../../src/protocol/share_partition.ts';
 import { batch, ShareMachine } from './machine.ts';
 
 const ROUND_MS = 60_000;

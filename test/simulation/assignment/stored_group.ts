@@ -1,4 +1,4 @@
-import type { AssignedRecord } from '../../../src/coordinator/group/assigned/record_kind.ts';
+import type { AssignedRecord, AssignedType } from '../../../src/coordinator/group/assigned/record_kind.ts';
 import { GroupRecordFormat, type OffsetRecord } from '../../../src/coordinator/group/group_records.ts';
 import type { NamedTopic } from '../../../src/coordinator/group/topic_names.ts';
 import type { GroupMetadataValue } from '../../../src/protocol/schema/group_coordinator/02_group_metadata.ts';
@@ -8,7 +8,11 @@ import type { StoredRecord } from '../sim_group_log.ts';
 import { show } from '../show.ts';
 
 /** Numbers of the kinds of records that others depend on. */
-const KINDS = { consumer: { group: 3, member: 5 }, streams: { group: 17, member: 19 } };
+const KINDS = {
+  consumer: { group: 3, member: 5 },
+  share: { group: 11, member: 10 },
+  streams: { group: 17, member: 19 },
+};
 /** The only kind whose tombstone may follow that of its group. */
 const TOPOLOGY = 23;
 
@@ -28,7 +32,7 @@ export class StoredGroup {
     this.#host = host;
   }
 
-  get type(): 'classic' | 'consumer' | 'streams' | 'none' {
+  get type(): AssignedType | 'classic' | 'none' {
     return this.classic === null ? (this.#records.values().next().value?.kind.groupType ?? 'none') : 'classic';
   }
 

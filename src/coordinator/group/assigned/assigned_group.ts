@@ -65,7 +65,7 @@ export abstract class AssignedGroup<
   readonly kinds: GroupKinds<Member, Metadata>;
   readonly members: Table<Member>;
   readonly targets: Table<Partitions>;
-  /** True while DeleteGroups removes the offsets, which can take several turns. Nobody may join or commit meanwhile. */
+  /** True while an administrator removes or resets the offsets, which can take several turns. Nobody may join or commit meanwhile. */
   isBeingDeleted = false;
   /** Since when topics with offsets have had no subscriber. `OffsetCleanup` adds a topic, and a subscriber removes it. */
   unreadSinceMs: Map<string, number> | null = null;

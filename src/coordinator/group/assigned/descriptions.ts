@@ -1,5 +1,8 @@
+import type { Uuid } from '../../../base/uuid.ts';
 import { shortened } from '../../../base/visible_text.ts';
 import { ErrorCode } from '../../../protocol/errors.ts';
+import type { TopicNames } from '../topic_names.ts';
+import type { Partitions } from './assignment.ts';
 import { rejection, type Rejection } from './rejections.ts';
 import type { GroupWrites } from './group_writes.ts';
 
@@ -33,4 +36,17 @@ export class Descriptions<Description> {
 export function notFound(groupId: string, other: { readonly type: string } | undefined): Rejection {
   const why = other === undefined ? 'not found' : `is a ${other.type} group`;
   return rejection(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${shortened(groupId)} ${why}.`);
+}
+
+/** Leaves out deleted topics. */
+export function withTopicNames(
+  assignment: Partitions,
+  topics: TopicNames,
+): { topicPartitions: { topicId: Uuid; topicName: string; partitions: readonly number[] }[] } {
+  const topicPartitions = [];
+  for (const [topicId, partitions] of assignment) {
+    const topicName = topics.byId(topicId)?.name;
+    if (topicName !== undefined) topicPartitions.push({ topicId, topicName, partitions });
+  }
+  return { topicPartitions };
 }

@@ -8,6 +8,7 @@ import type { GroupRecord } from '../group_records.ts';
 import { RebalanceHistory, rebalanceOf, type Cause, type Rebalance } from '../rebalance_history.ts';
 import type { AssignedGroup, AssignedMember } from './assigned_group.ts';
 import {
+  areSamePartitions,
   currentBytes,
   heldSince,
   MemberEpoch,
@@ -211,6 +212,29 @@ export class Members<Member extends AssignedMember, Group extends AssignedGroup<
     if (next !== current || !isAwaited) this.sessions.excuse(group, memberId);
     if (isAwaited) this.sessions.expect(group, memberId);
     return null;
+  }
+
+  /** Like `advance`, for a member that may share its partitions with others. It gets its target at once. */
+  jump(group: Group, memberId: string, hasNewSubscription: boolean): Rejection | null {
+    const { account, writes } = this.#options;
+    this.sessions.heard(group, memberId);
+    if (this.#mayHaveOrphans.delete(group)) this.#removeOrphans(group);
+    this.targets.update(group);
+    const current = group.currentOf(memberId);
+    const epoch = group.targetMetadata.assignmentEpoch;
+    const isSettled = current.epoch === epoch || (current.epoch > 0 && this.targets.isStoring(group));
+    if (isSettled && !hasNewSubscription) return null;
+    const target = new Map(
+      [...(group.targets.get(memberId) ?? [])].filter(([key]) => this.#rules.wants(group, memberId, key)),
+    );
+    if (current.epoch === epoch && areSamePartitions(target, partitionsOf(current.assigned))) return null;
+    const next = { ...UNASSIGNED, epoch, previousEpoch: current.epoch, assigned: heldSince(target, epoch) };
+    if (currentBytes(next) - currentBytes(current) > Math.max(0, account.spaceForAssignments)) {
+      return lackOfMemory(account, group.id);
+    }
+    const failure = writes.store([group.record(group.kinds.current, memberId, next)]);
+    if (failure === null) this.#logIfSettled(group);
+    return failure;
   }
 
   /** Handles a heartbeat with a negative epoch. */

@@ -2,7 +2,7 @@ import type { ByteReader, ByteWriter } from '../../../base/bytes.ts';
 import { codecOf } from '../../../protocol/codec.ts';
 import type { Decoded, Encodable, Fields, Message } from '../../../protocol/schema_language.ts';
 
-export type AssignedType = 'consumer' | 'streams';
+export type AssignedType = 'consumer' | 'share' | 'streams';
 
 /** One kind of record of a group that the broker assigns. */
 export interface RecordKind<Value = unknown> {

@@ -75,8 +75,8 @@ export class Joining {
       warnings.warn(groupId, client, message, { sessionTimeoutMs });
       return reject(ErrorCode.INVALID_SESSION_TIMEOUT, memberId);
     }
-    if (groups.isShareGroup(groupId)) return reject(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, '');
     const group = groups.get(groupId);
+    if (group?.type === 'share') return reject(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, '');
     if (group === undefined || group.type === 'classic' || group.isEmpty) {
       return this.#joinClassic(group, request, client, answer);
     }

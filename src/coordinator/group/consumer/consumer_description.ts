@@ -1,7 +1,8 @@
 import { ErrorCode } from '../../../protocol/errors.ts';
 import type { consumerGroupDescribeResponse } from '../../../protocol/schema/69_consumer_group_describe.ts';
 import type { Encodable } from '../../../protocol/schema_language.ts';
-import { NO_PARTITIONS, partitionsOf, type Partitions } from '../assigned/assignment.ts';
+import { NO_PARTITIONS, partitionsOf } from '../assigned/assignment.ts';
+import { withTopicNames } from '../assigned/descriptions.ts';
 import { joined } from '../assigned/reconciliation.ts';
 import type { TopicNames } from '../topic_names.ts';
 import { isClassic, type ConsumerGroup } from './consumer_group.ts';
@@ -24,8 +25,8 @@ export function describedConsumers(group: ConsumerGroup, assignorName: string, t
       subscribedTopicNames: member.subscribedTopicNames,
       subscribedTopicRegex: expressionOf(member),
       // A partition is the member's until it has confirmed the revocation.
-      assignment: withNames(partitionsOf(joined(assigned, revoked)), topics),
-      targetAssignment: withNames(group.targets.get(memberId) ?? NO_PARTITIONS, topics),
+      assignment: withTopicNames(partitionsOf(joined(assigned, revoked)), topics),
+      targetAssignment: withTopicNames(group.targets.get(memberId) ?? NO_PARTITIONS, topics),
       memberType: isClassic(member) ? MemberType.classic : MemberType.consumer,
     };
   });
@@ -39,16 +40,6 @@ export function describedConsumers(group: ConsumerGroup, assignorName: string, t
     assignorName,
     members,
   };
-}
-
-/** Leaves out deleted topics. */
-function withNames(assignment: Partitions, topics: TopicNames): DescribedMember['assignment'] {
-  const topicPartitions = [];
-  for (const [topicId, partitions] of assignment) {
-    const topicName = topics.byId(topicId)?.name;
-    if (topicName !== undefined) topicPartitions.push({ topicId, topicName, partitions });
-  }
-  return { topicPartitions };
 }
 
 const MemberType = { classic: 0, consumer: 1 } as const;

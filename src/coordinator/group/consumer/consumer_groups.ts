@@ -20,10 +20,11 @@ import {
 import { Descriptions, notFound } from '../assigned/descriptions.ts';
 import { Members, type MembersOptions } from '../assigned/members.ts';
 import { DROPPED_UNCONFIRMED, rejection, REPORT_NEEDED, type Rejection } from '../assigned/rejections.ts';
+import { byTopicId } from '../assigned/stored_partitions.ts';
 import { causeWithoutMember, type Cause } from '../rebalance_history.ts';
 import { describedConsumers, type DescribedConsumers } from './consumer_description.ts';
 import type { ConsumerGroup } from './consumer_group.ts';
-import { byTopicId, EXPRESSION, type ConsumerMember } from './consumer_records.ts';
+import { EXPRESSION, type ConsumerMember } from './consumer_records.ts';
 import { consumerTargets, type ConsumerTargetsOptions } from './consumer_targets.ts';
 import { DroppedTopics } from './dropped_topics.ts';
 import { Expressions, type ExpressionsOptions } from './expressions.ts';

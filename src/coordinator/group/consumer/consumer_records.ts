@@ -13,15 +13,9 @@ import { consumerGroupCurrentMemberAssignmentValue } from '../../../protocol/sch
 import { consumerGroupRegularExpressionValue } from '../../../protocol/schema/group_coordinator/16_consumer_group_regular_expression.ts';
 import type { Uuid } from '../../../base/uuid.ts';
 import { FIRST_EPOCH, type GroupKinds } from '../assigned/assigned_group.ts';
-import {
-  currentBytes,
-  targetBytes,
-  type CurrentAssignment,
-  type HeldPartitions,
-  type Partitions,
-} from '../assigned/assignment.ts';
+import { currentBytes, targetBytes, type CurrentAssignment, type HeldPartitions } from '../assigned/assignment.ts';
 import { plainKind, recordKind } from '../assigned/record_kind.ts';
-import { heldFrom, partitionsFrom } from '../assigned/stored_partitions.ts';
+import { byTopicId, heldFrom, listOf, partitionsFrom, topicIdOf } from '../assigned/stored_partitions.ts';
 import { protocolsBytes } from '../classic/classic_member.ts';
 import { objectBytes, textsBytes } from '../group_budget.ts';
 
@@ -104,27 +98,12 @@ export const CONSUMER_KINDS: GroupKinds<ConsumerMember, ConsumerGroupMetadataVal
   firstMetadata: { epoch: FIRST_EPOCH, metadataHash: 0n },
 };
 
-export function byTopicId(assignment: Partitions): { topicId: Uuid; partitions: readonly number[] }[] {
-  return listOf(assignment, (topicId, partitions) => ({ topicId, partitions }));
-}
-
 function withEpochs(held: HeldPartitions): { topicId: Uuid; partitions: number[]; assignmentEpochs: number[] }[] {
   return listOf(held, (topicId, epochs) => ({
     topicId,
     partitions: [...epochs.keys()],
     assignmentEpochs: [...epochs.values()],
   }));
-}
-
-/** Returns one item for each topic. `Array.from` takes six times as long for a small map. */
-function listOf<Value, Item>(map: ReadonlyMap<Uuid, Value>, itemOf: (topicId: Uuid, value: Value) => Item): Item[] {
-  const items: Item[] = [];
-  for (const [topicId, value] of map) items.push(itemOf(topicId, value));
-  return items;
-}
-
-function topicIdOf({ topicId }: { readonly topicId: Uuid }): string {
-  return topicId;
 }
 
 /** Each name is also in the index of its list, and among the topics of the group. */

@@ -26,6 +26,8 @@ import { objectBytes, type GroupAccount } from '../group_budget.ts';
 import type { GroupRecord } from '../group_records.ts';
 import type { GroupRegistry } from '../group_registry.ts';
 import type { Cause } from '../rebalance_history.ts';
+import type { ShareGroup } from '../share/share_group.ts';
+import { SHARE_KINDS } from '../share/share_records.ts';
 import type { StreamsGroup } from '../streams/streams_group.ts';
 import { STREAMS_KINDS } from '../streams/streams_records.ts';
 import { upgradeRecords, type UpgradeOptions } from './upgrade.ts';
@@ -47,8 +49,11 @@ export interface ConversionsOptions extends UpgradeOptions {
 
 interface GroupOfType {
   readonly consumer: ConsumerGroup;
+  readonly share: ShareGroup;
   readonly streams: StreamsGroup;
 }
+
+const KINDS = { consumer: CONSUMER_KINDS, share: SHARE_KINDS, streams: STREAMS_KINDS } as const;
 
 interface FailedUpgrade {
   readonly failure: Rejection;
@@ -142,7 +147,9 @@ export class Conversions {
   ): Rejection | null {
     const { groups, account, writes } = this.#options;
     const old = groups.get(id);
-    if (groups.isShareGroup(id)) return this.#refuse(type, id, client, 'it is a share group; use another id');
+    if (old !== undefined && (old.type === 'share' || type === 'share')) {
+      return this.#refuse(type, id, client, `it is a ${old.type} group; use another id`);
+    }
     if (old !== undefined && old.type !== 'classic') {
       return this.#refuse(type, id, client, `it is a ${old.type} group; ${BY_WAY_OF_CLASSIC}`);
     }
@@ -152,7 +159,7 @@ export class Conversions {
       if (type === 'consumer') return this.#upgrade(old, client, instanceId);
       return this.#refuse(type, id, client, 'it has classic members; stop them, and wait until their sessions end');
     }
-    const { metadata, firstMetadata, targetMetadata } = type === 'consumer' ? CONSUMER_KINDS : STREAMS_KINDS;
+    const { metadata, firstMetadata, targetMetadata } = KINDS[type];
     // The epochs go on from the generation, because a member of an earlier type may still be at work.
     const epoch = Math.max(firstMetadata.epoch, old?.generation ?? 0);
     const records = [assignedRecord<unknown>(metadata, id, '', { ...firstMetadata, epoch }), ...essentials];

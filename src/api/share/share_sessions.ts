@@ -1,0 +1,133 @@
+import type { Uuid } from '../../base/uuid.ts';
+import { nodeCall } from '../../calls/call_header.ts';
+import { sessionNumber } from '../../calls/share_calls.ts';
+import { Call } from '../../calls/table.ts';
+import { askWith } from '../../calls/thread_calls.ts';
+import type { ApiHost } from '../host.ts';
+import type { RequestOrigin } from '../request.ts';
+
+export interface SessionPartition {
+  readonly topicId: Uuid;
+  readonly partition: number;
+  /** True until its owner has been asked for records. */
+  isNew: boolean;
+}
+
+/** The partitions from which one member of a share group fetches over one connection. */
+export class ShareSession {
+  readonly number: number;
+  readonly origin: RequestOrigin;
+  readonly groupId: string;
+  readonly memberId: string;
+  /** The epoch that the next request must have. */
+  epoch = 1;
+  /** By `partitionName`. */
+  readonly partitions = new Map<string, SessionPartition>();
+  /** Those that may have records, in the order in which they are asked. The owners of the others wake the session. */
+  readonly ready = new Set<SessionPartition>();
+  /** When all partitions were last made ready. */
+  refreshedMs = 0;
+  /** The shards that have been asked for records. */
+  readonly owners = new Set<number>();
+  /** Set while a fetch waits for records. */
+  onReady: (() => void) | null = null;
+
+  constructor(number: number, origin: RequestOrigin, groupId: string, memberId: string) {
+    this.number = number;
+    this.origin = origin;
+    this.groupId = groupId;
+    this.memberId = memberId;
+  }
+
+  nextEpoch(): void {
+    this.epoch = this.epoch === EPOCH_MAX ? 1 : this.epoch + 1;
+  }
+}
+
+/** The share sessions of one shard. A session belongs to its connection, and ends with it. */
+export class ShareSessions {
+  readonly #byNumber = new Map<number, ShareSession>();
+  /** By connection, and then by member and group. */
+  readonly #byOrigin = new Map<RequestOrigin, Map<string, ShareSession>>();
+  #opened = 0;
+  #partitionCount = 0;
+
+  find(origin: RequestOrigin, groupId: string, memberId: string): ShareSession | undefined {
+    return this.#byOrigin.get(origin)?.get(sessionName(groupId, memberId));
+  }
+
+  /** Returns an empty session, or null if the shard has too many. A member that begins anew keeps its records. */
+  open(origin: RequestOrigin, groupId: string, memberId: string, host: ApiHost): ShareSession | null {
+    const former = this.find(origin, groupId, memberId);
+    if (former !== undefined) {
+      for (const { topicId, partition } of former.partitions.values()) this.forget(former, topicId, partition);
+      former.epoch = 1;
+      return former;
+    }
+    if (this.#byNumber.size >= Math.ceil(host.node.shareSessionsMax / host.shards)) return null;
+    const session = new ShareSession(sessionNumber(host.thread, this.#opened++), origin, groupId, memberId);
+    const ofOrigin = this.#byOrigin.get(origin) ?? new Map<string, ShareSession>();
+    this.#byOrigin.set(origin, ofOrigin.set(sessionName(groupId, memberId), session));
+    this.#byNumber.set(session.number, session);
+    origin.staysUntilMs = Infinity;
+    return session;
+  }
+
+  /** Returns false if the sessions of the shard have too many partitions. */
+  add(session: ShareSession, topicId: Uuid, partition: number): boolean {
+    const name = partitionName(topicId, partition);
+    if (session.partitions.has(name)) return true;
+    if (this.#partitionCount === PARTITIONS_MAX || session.partitions.size === SESSION_PARTITIONS_MAX) return false;
+    const added = { topicId, partition, isNew: true };
+    session.partitions.set(name, added);
+    session.ready.add(added);
+    this.#partitionCount++;
+    return true;
+  }
+
+  /** The member keeps the records that it has of the partition. */
+  forget(session: ShareSession, topicId: Uuid, partition: number): void {
+    const name = partitionName(topicId, partition);
+    const known = session.partitions.get(name);
+    if (known === undefined) return;
+    session.partitions.delete(name);
+    session.ready.delete(known);
+    this.#partitionCount--;
+  }
+
+  wake(number: number, topicId: Uuid, partition: number): void {
+    const session = this.#byNumber.get(number);
+    const woken = session?.partitions.get(partitionName(topicId, partition));
+    if (woken === undefined) return;
+    session!.ready.add(woken);
+    session!.onReady?.();
+  }
+
+  /** Ends a session, and has its records released. */
+  end(session: ShareSession, host: ApiHost): void {
+    const ofOrigin = this.#byOrigin.get(session.origin)!;
+    ofOrigin.delete(sessionName(session.groupId, session.memberId));
+    if (ofOrigin.size === 0) this.#byOrigin.delete(session.origin);
+    this.#byNumber.delete(session.number);
+    this.#partitionCount -= session.partitions.size;
+    for (const owner of session.owners) {
+      askWith(host, owner, nodeCall(Call.EndShareSession), { session: session.number }, () => {});
+    }
+  }
+
+  endAllOf(origin: RequestOrigin, host: ApiHost): void {
+    for (const session of this.#byOrigin.get(origin)?.values() ?? []) this.end(session, host);
+  }
+}
+
+export function partitionName(topicId: Uuid, partition: number): string {
+  return topicId + partition;
+}
+
+function sessionName(groupId: string, memberId: string): string {
+  return `${memberId.length} ${memberId}${groupId}`;
+}
+
+const EPOCH_MAX = 0x7fff_ffff;
+const SESSION_PARTITIONS_MAX = 100_000;
+const PARTITIONS_MAX = 500_000;

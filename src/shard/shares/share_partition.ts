@@ -1,0 +1,222 @@
+import type { Deadline } from '../../base/deadlines.ts';
+import { nodeCall } from '../../calls/call_header.ts';
+import { threadOfSession, type AcquireRequest, type AcquireResponse } from '../../calls/share_calls.ts';
+import { Call } from '../../calls/table.ts';
+import { askWith } from '../../calls/thread_calls.ts';
+import { Acquisition } from '../../partition/share/acquisition.ts';
+import type { Ledger } from '../../partition/share/ledger.ts';
+import { dueLetters } from '../../partition/share/letter_batch.ts';
+import type { Span } from '../../partition/share/spans.ts';
+import { ErrorCode } from '../../protocol/errors.ts';
+import type { Acknowledgement, OffsetRange } from '../../protocol/share_partition.ts';
+import { RowSnapshot } from '../../shared-memory/partition_table.ts';
+import type { LetterPost } from './letter_post.ts';
+import { LookAhead, type SharedReading } from './look_ahead.ts';
+import type { ShareHost } from './share_host.ts';
+import type { StateClient } from './state_client.ts';
+import { StoredLedger, type LedPartition } from './stored_ledger.ts';
+import { Trouble } from './trouble.ts';
+
+/** What the share partitions of a shard have in common. */
+export interface ShareTools extends SharedReading {
+  readonly host: ShareHost;
+  readonly states: StateClient;
+  readonly post: LetterPost;
+  /** Has `proceed` called in this turn or the next. */
+  readonly changed: (partition: LedSharePartition) => void;
+  /** Called when no consumer has used the partition for a long time. */
+  readonly unused: (partition: LedSharePartition) => void;
+}
+
+/**
+ * A partition as one share group sees it, on the shard that leads it, for one leader epoch. It hands out records, takes their
+ * acknowledgements, and wakes the sessions that wait, one after the other for as long as records are left.
+ */
+export class LedSharePartition {
+  readonly led: LedPartition;
+  readonly #tools: ShareTools;
+  readonly #stored: StoredLedger;
+  readonly #lookAhead: LookAhead;
+  readonly #letterTrouble: Trouble;
+  readonly #deadline: Deadline;
+  /** The sessions that wait for records, the longest first. */
+  readonly #waiting = new Set<number>();
+  readonly #changed = (): void => this.#tools.changed(this);
+  #recordLocksMax = 0;
+  #usedMs: number;
+  #countedSpans = 0;
+  #isWaking = false;
+  #isPosting = false;
+  #isClosed = false;
+
+  constructor(tools: ShareTools, led: LedPartition) {
+    const { host, states } = tools;
+    this.led = led;
+    this.#tools = tools;
+    this.#stored = new StoredLedger(host, states, led, this.#changed);
+    this.#lookAhead = new LookAhead(host, tools, led, this.#changed);
+    this.#letterTrouble = new Trouble(host, led);
+    this.#deadline = host.deadlines.create(this.#changed);
+    this.#usedMs = this.#nowMs;
+  }
+
+  acquire(request: AcquireRequest): AcquireResponse {
+    const { memberId, session, isNew } = request;
+    const nowMs = (this.#usedMs = this.#nowMs);
+    if (isNew) this.#stored.doubt();
+    this.#changed();
+    this.#waiting.delete(session);
+    const ledger = this.#refreshed();
+    const taken = ledger && new Acquisition(ledger, request, { memberId, session });
+    let span = taken && this.#next(nowMs);
+    for (let takesMore = true; span !== null && takesMore; span = this.#next(nowMs)) {
+      takesMore = taken!.take(span, this.#locksLeft, nowMs);
+    }
+    const isIdle = span === null;
+    if (isIdle) this.#waiting.add(session);
+    if (taken === null || taken.first === null) return { ...NOTHING_ACQUIRED, isIdle };
+    const { isAlone, ranges, first: place, bytes } = taken;
+    return { errorCode: ErrorCode.NONE, isIdle, isAlone, ranges, readEpoch: row.readEpoch, place, bytes };
+  }
+
+  /** Calls `done` when the share coordinator has stored the acknowledgements. */
+  acknowledge(
+    memberId: string,
+    acknowledgements: readonly Acknowledgement[],
+    done: (errorCode: ErrorCode) => void,
+  ): void {
+    const nowMs = (this.#usedMs = this.#nowMs);
+    const errorCode =
+      this.#refreshed()?.acknowledge(memberId, acknowledgements, nowMs) ?? ErrorCode.INVALID_RECORD_STATE;
+    this.#changed();
+    if (errorCode === ErrorCode.NONE) this.#stored.afterWrite(done);
+    else done(errorCode);
+  }
+
+  giveBack(session: number, ranges: readonly OffsetRange[]): void {
+    for (const range of ranges) this.#stored.ledger?.giveBack(range, session);
+    this.#changed();
+  }
+
+  endSession(session: number): void {
+    this.#waiting.delete(session);
+    this.#refreshed()?.releaseSession(session, this.#nowMs);
+    this.#changed();
+  }
+
+  /** Does all that is due. */
+  proceed(nowMs: number): void {
+    if (this.#isClosed) return;
+    if (nowMs >= this.#usedMs + this.#unusedMsMax) return this.#tools.unused(this);
+    const ledger = this.#refreshed();
+    if (ledger !== null && ledger.nextMs <= nowMs) ledger.expire(nowMs);
+    while (ledger !== null && this.#waiting.size > 0 && !this.#isWaking && this.#next(nowMs) !== null) {
+      this.#wakeFirst();
+    }
+    if (ledger !== null && ledger.spans.counts.archiving > 0) this.#postLetters(ledger, nowMs);
+    this.#stored.proceed(nowMs);
+    this.#countSpans(ledger?.spans.all.length ?? 0);
+    const retries = [this.#stored.retryMs, this.#lookAhead.retryMs, this.#letterTrouble.retryMs];
+    const endMs = Math.min(this.#usedMs + this.#unusedMsMax, ledger?.nextMs ?? Infinity);
+    this.#deadline.set(retries.reduce((first, atMs) => (atMs > nowMs ? Math.min(first, atMs) : first), endMs));
+  }
+
+  /** Ends the partition. Its locks end with it, and the sessions that wait ask again. */
+  close(): void {
+    this.#isClosed = true;
+    this.#deadline.close();
+    this.#countSpans(0);
+    this.#tools.host.later(() => {
+      this.#stored.close();
+      while (this.#waiting.size > 0) this.#wakeFirst();
+    });
+  }
+
+  get #nowMs(): number {
+    return this.#tools.host.ports.clock.monotonicMs();
+  }
+
+  get #locksLeft(): number {
+    return this.#recordLocksMax - this.#stored.ledger!.spans.counts.inFlight;
+  }
+
+  /** Without a ledger there is nothing to keep, and any client can name a group that does not exist. */
+  get #unusedMsMax(): number {
+    const { ledger } = this.#stored;
+    return ledger === null ? UNLOADED_MS_MAX : UNUSED_MS_MAX + ledger.rules.lockMs;
+  }
+
+  /** Returns the ledger after it has seen the present log and settings. Fills `row`. */
+  #refreshed(): Ledger | null {
+    const { memory, shareSettings } = this.#tools.host;
+    const { ledger } = this.#stored;
+    if (ledger === null || !memory.table.snapshot(this.led.slot, row)) return null;
+    const settings = shareSettings(this.led.key.groupId);
+    this.#recordLocksMax = settings.recordLocksMax;
+    this.#lookAhead.begin(ledger, settings, row);
+    return ledger;
+  }
+
+  #next(nowMs: number): Readonly<Span> | null {
+    if (!this.#stored.isTrusted || this.#locksLeft <= 0) return null;
+    // A woken session of this shard may have used `row` for another partition.
+    if (row.slot !== this.led.slot && this.#refreshed() === null) return null;
+    return this.#lookAhead.next(row, nowMs);
+  }
+
+  /** The session asks for records before it answers, if a fetch of it waits. So the answer shows whether another is needed. */
+  #wakeFirst(): void {
+    const [session] = this.#waiting;
+    const { topicId, partition } = this.led.key;
+    this.#waiting.delete(session!);
+    this.#isWaking = true;
+    const wake = { session: session!, topicId, partition };
+    askWith(this.#tools.host, threadOfSession(session!), nodeCall(Call.WakeShareSession), wake, () => {
+      this.#isWaking = false;
+      this.#changed();
+    });
+  }
+
+  #postLetters(ledger: Ledger, nowMs: number): void {
+    if (this.#isPosting || this.#letterTrouble.mustWait(nowMs)) return;
+    const { host, post } = this.#tools;
+    const { key, topic, slot } = this.led;
+    const settings = host.shareSettings(key.groupId);
+    const letters = dueLetters(ledger);
+    if (letters.length === 0) return;
+    const posted = (outcome: number | string): void => {
+      this.#isPosting = false;
+      this.#changed();
+      if (typeof outcome === 'string') {
+        return this.#letterTrouble.note(LETTERS_WAIT, { deadLetterTopic: settings.deadLetterTopic, why: outcome });
+      }
+      this.#letterTrouble.end();
+      for (const { offset } of letters.slice(0, outcome)) ledger.archive(offset, offset);
+    };
+    this.#isPosting = true;
+    if (settings.deadLetterTopic === '') posted(letters.length);
+    else post.post({ groupId: key.groupId, topic, partition: key.partition, slot }, letters, settings, posted);
+  }
+
+  #countSpans(count: number): void {
+    this.#tools.spanCount += count - this.#countedSpans;
+    this.#countedSpans = count;
+  }
+}
+
+export const NOTHING_ACQUIRED: AcquireResponse = {
+  errorCode: ErrorCode.NONE,
+  isIdle: false,
+  isAlone: false,
+  ranges: [],
+  readEpoch: -1,
+  place: { segmentBaseOffset: -1, generation: -1, position: -1 },
+  bytes: 0,
+};
+
+/** Shared by all partitions of the thread, because a snapshot is large. */
+const row = new RowSnapshot();
+const UNUSED_MS_MAX = 10 * 60_000;
+const UNLOADED_MS_MAX = 20_000;
+const LETTERS_WAIT =
+  'records of a share group wait for their dead letters, which cannot be written; remove the cause, or clear errors.deadletterqueue.topic.name to archive them without letters';

@@ -1,0 +1,195 @@
+import { TimestampResult } from '../../log/read_position.ts';
+import { Ledger, type StateWrite } from '../../partition/share/ledger.ts';
+import { ErrorCode, errorMessage } from '../../protocol/errors.ts';
+import type { SharePartition } from '../../protocol/share_partition.ts';
+import { RowSnapshot } from '../../shared-memory/partition_table.ts';
+import type { ShareHost } from './share_host.ts';
+import type { StateClient, StateOutcome, StoredState } from './state_client.ts';
+import { Trouble } from './trouble.ts';
+
+export interface LedPartition {
+  readonly key: SharePartition;
+  readonly topic: string;
+  readonly slot: number;
+  readonly leaderEpoch: number;
+}
+
+type Confirm = (errorCode: ErrorCode) => void;
+
+/**
+ * Keeps the ledger of a share partition and its copy at the share coordinator alike. One read or write is under way at a time,
+ * so all changes that gather meanwhile share the next write. A failed write is repeated until it succeeds or is fenced.
+ */
+export class StoredLedger {
+  /** Null until the state is loaded. */
+  ledger: Ledger | null = null;
+  readonly #host: ShareHost;
+  readonly #states: StateClient;
+  readonly #led: LedPartition;
+  readonly #changed: () => void;
+  readonly #trouble: Trouble;
+  #stateEpoch = -1;
+  #doing: 'nothing' | 'reading' | 'writing' | 'closed' = 'nothing';
+  #mustRead = true;
+  /** The write that has not succeeded yet, and who waits for it. */
+  #write: StateWrite | null = null;
+  #awaitingWrite: Confirm[] = [];
+  #awaitingNext: Confirm[] = [];
+
+  /** @param changed is called after each answer of the coordinator */
+  constructor(host: ShareHost, states: StateClient, led: LedPartition, changed: () => void) {
+    this.#host = host;
+    this.#states = states;
+    this.#led = led;
+    this.#changed = changed;
+    this.#trouble = new Trouble(host, led);
+  }
+
+  /** Whether records may be delivered by the ledger. */
+  get isTrusted(): boolean {
+    return this.ledger !== null && !this.#mustRead && this.#doing !== 'reading';
+  }
+
+  /** Time at which `proceed` repeats what has failed. */
+  get retryMs(): number {
+    return this.#doing === 'nothing' ? this.#trouble.retryMs : Infinity;
+  }
+
+  /** Compares the ledger with the stored state before the next delivery, because the group may have been reset or deleted. */
+  doubt(): void {
+    this.#mustRead = true;
+  }
+
+  /** Calls `confirm` when the ledger's new changes are stored, or when an attempt has failed. They may be stored even then. */
+  afterWrite(confirm: Confirm): void {
+    if (this.ledger!.hasChanges) this.#awaitingNext.push(confirm);
+    else confirm(ErrorCode.NONE);
+  }
+
+  /** Begins the next read or write, if one is due. */
+  proceed(nowMs: number): void {
+    if (this.#doing !== 'nothing' || this.#trouble.mustWait(nowMs)) return;
+    if (this.#write === null && this.#mustRead) return this.#read();
+    if (this.#write === null && this.ledger?.hasChanges === true) {
+      this.#write = this.ledger.takeWrite();
+      this.#awaitingWrite = this.#awaitingNext;
+      this.#awaitingNext = [];
+    }
+    if (this.#write !== null) this.#send(this.#write);
+  }
+
+  close(): void {
+    this.#doing = 'closed';
+    this.#reject(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  }
+
+  #read(): void {
+    this.#doing = 'reading';
+    this.#mustRead = false;
+    this.#states.read(this.#led.key, this.#led.leaderEpoch, (state) => {
+      if (this.#doing === 'closed') return;
+      if (state.errorCode !== ErrorCode.NONE) {
+        this.#mustRead = true;
+        return this.#failed(state);
+      }
+      // A group that was deleted and created again can have the same state epoch, but it has no start offset yet.
+      const isSame = state.stateEpoch === this.#stateEpoch && state.startOffset === this.ledger?.spans.startOffset;
+      if (isSame) this.#succeeded();
+      else this.#load(state);
+    });
+  }
+
+  #load({ stateEpoch, startOffset, stateBatches }: StoredState): void {
+    const settings = this.#host.shareSettings(this.#led.key.groupId);
+    this.#forget();
+    this.#stateEpoch = stateEpoch;
+    const loaded = (offset: number): void => {
+      this.ledger = new Ledger(settings, offset, stateBatches);
+      this.#succeeded();
+    };
+    if (startOffset >= 0) return loaded(startOffset);
+    this.#chooseStart(settings.startAgeMs, (offset) => {
+      if (this.#doing === 'closed') return;
+      // The choice is stored before any delivery. Otherwise the next leader would choose a later offset, and skip records.
+      this.#mustRead = true;
+      if (offset < 0) return this.#failed(UNKNOWN_START);
+      this.#write = { startOffset: offset, deliveryCompleteCount: 0, stateBatches: [] };
+      loaded(offset);
+    });
+  }
+
+  /** Finds the first record that is at most so old. `done` gets -1 if the log cannot be searched. */
+  #chooseStart(ageMs: number, done: (offset: number) => void): void {
+    const { memory, replicas, ports, later } = this.#host;
+    const row = new RowSnapshot();
+    if (!memory.table.snapshot(this.#led.slot, row)) return done(-1);
+    const { logStartOffset, highWatermark } = row;
+    if (ageMs === 0) return done(highWatermark);
+    const sinceMs = Math.floor(ports.clock.wallMs() - ageMs);
+    if (sinceMs <= 0) return done(logStartOffset);
+    const found = new TimestampResult();
+    const searched = (): void => {
+      if (found.status === 'failed' || found.status === 'changed') done(-1);
+      else done(found.offset < 0 ? highWatermark : found.offset);
+    };
+    const { timestamps } = replicas.reading.reader;
+    const isWanted = (): boolean => this.#doing !== 'closed';
+    timestamps.findLater(row, sinceMs, highWatermark, ports.codecs, found, () => later(searched), isWanted);
+  }
+
+  #send(write: StateWrite): void {
+    const { key, leaderEpoch } = this.#led;
+    this.#doing = 'writing';
+    this.#states.write(key, { stateEpoch: this.#stateEpoch, leaderEpoch, ...write }, (outcome) => {
+      if (this.#doing === 'closed') return;
+      if (outcome.errorCode !== ErrorCode.NONE) return this.#failed(outcome);
+      this.#write = null;
+      this.ledger!.stored(write);
+      this.#succeeded();
+      for (const confirm of this.#awaitingWrite.splice(0)) confirm(ErrorCode.NONE);
+    });
+  }
+
+  #succeeded(): void {
+    this.#doing = 'nothing';
+    this.#trouble.end();
+    this.#changed();
+  }
+
+  #failed({ errorCode, errorMessage: why }: StateOutcome): void {
+    this.#doing = 'nothing';
+    if (OUTDATED.has(errorCode)) {
+      this.#forget();
+      this.#mustRead = true;
+    } else this.#reject(ErrorCode.COORDINATOR_NOT_AVAILABLE);
+    const message = errorCode === ErrorCode.INVALID_REQUEST ? NO_STATE : NOT_STORED;
+    this.#trouble.note(message, { why: why ?? errorMessage(errorCode) });
+    this.#changed();
+  }
+
+  #forget(): void {
+    this.ledger = null;
+    this.#write = null;
+    this.#reject(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  }
+
+  #reject(errorCode: ErrorCode): void {
+    for (const confirm of [...this.#awaitingWrite.splice(0), ...this.#awaitingNext.splice(0)]) confirm(errorCode);
+  }
+}
+
+/** After these, the stored state belongs to a later leader, or the group was reset or deleted. */
+const OUTDATED: ReadonlySet<number> = new Set([
+  ErrorCode.FENCED_LEADER_EPOCH,
+  ErrorCode.FENCED_STATE_EPOCH,
+  ErrorCode.GROUP_ID_NOT_FOUND,
+  ErrorCode.INVALID_REQUEST,
+]);
+const UNKNOWN_START = {
+  errorCode: ErrorCode.KAFKA_STORAGE_ERROR,
+  errorMessage: 'the log cannot be searched for the time of share.auto.offset.reset',
+};
+const NO_STATE =
+  'a share consumer fetches from a partition for which its group has no state; if the group has assigned it, stop the consumers and reset its offsets';
+const NOT_STORED =
+  'a share group waits because its progress cannot be read or stored; check the leaders and replicas of __share_group_state';
