@@ -7,7 +7,7 @@ import { groupHeartbeatHandler, memberDenial } from './assigned_groups.ts';
 import { withShareStateTopic } from './share/state_topic.ts';
 
 /**
- * ShareGroupHeartbeat (76), version 1: KIP-932.
+ * ShareGroupHeartbeat (76), versions 1 to 1: KIP-932.
  *
  * Joins or leaves a share group, or keeps a member in it and tells it its partitions. Waits until what it has changed is
  * replicated. The first one creates `__share_group_state`. The client needs the permission Describe on each topic that it names.

@@ -11,7 +11,7 @@ import type { Request } from './request.ts';
 type GroupResponse = Encodable<typeof shareGroupDescribeResponse>['groups'][number];
 
 /**
- * ShareGroupDescribe (77), version 1: KIP-932.
+ * ShareGroupDescribe (77), versions 1 to 1: KIP-932.
  *
  * Asks the coordinator of each group, and waits for all of them. A group is described only to a client that may describe
  * all topics of its assignments.

@@ -9,7 +9,7 @@ import type { ShareRequests } from './share/share_requests.ts';
  * Acknowledges records, and acquires others for a member of a share group. Waits until the acknowledgements are stored, and up
  * to `maxWaitMs` for a first record. `minBytes` has no effect, because locks would run while the fetch waits for more.
  *
- *     served by  the owners of the partitions; this shard reads the records
+ *     served by  the owners of the partitions, gathered
  *     bound      fetch.max.bytes, group.share.max.share.sessions
  *     errors     SHARE_SESSION_NOT_FOUND INVALID_SHARE_SESSION_EPOCH SHARE_SESSION_LIMIT_REACHED INVALID_REQUEST
  *                INVALID_RECORD_STATE UNKNOWN_TOPIC_ID UNKNOWN_TOPIC_OR_PARTITION NOT_LEADER_OR_FOLLOWER KAFKA_STORAGE_ERROR

@@ -4,7 +4,7 @@ import { offsetChangeHandler, TOPIC_DENIED } from './share/offset_changes.ts';
 import { withShareStateTopic } from './share/state_topic.ts';
 
 /**
- * AlterShareGroupOffsets (91), version 0: KIP-932.
+ * AlterShareGroupOffsets (91), versions 0 to 0: KIP-932.
  *
  * Sets the start offsets of a share group without members, and forgets its acknowledgements and delivery counts in those
  * partitions. Creates the group if there is none. After an error for a topic, some of its partitions may have changed.

@@ -3,7 +3,7 @@ import { Operation } from '../security/authorizer/operations.ts';
 import { offsetChangeHandler, TOPIC_DENIED } from './share/offset_changes.ts';
 
 /**
- * DeleteShareGroupOffsets (92), version 0: KIP-932.
+ * DeleteShareGroupOffsets (92), versions 0 to 0: KIP-932.
  *
  * Deletes the progress of a share group without members in whole topics. Its next member begins there by the reset policy.
  *

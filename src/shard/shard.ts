@@ -149,13 +149,12 @@ export class Shard implements ChannelHandler {
     const metadataLog = `${metadataDirectory}/${METADATA_TOPIC_DIRECTORY}`;
     this.#metadata = new MetadataFollower(disk, kernels, metadataLog, publishedOffset, thread, image, partitionsMax);
 
-    const wake = this.#wake;
     const channels = Array.from({ length: config.shards + 1 }, (_, peer) =>
       peer === thread ? null : memory.channel(peer),
     );
     const timer = new WorkTimer(memory.quotaBuckets, clock);
     const execute = (call: ReceivedCall): void => this.#execute(call, timer);
-    const calls = new ThreadCalls({ self: thread, channels, kernels, execute, wake });
+    const calls = new ThreadCalls({ self: thread, channels, kernels, execute, wake: this.#wake });
     const ask: ThreadCalls['ask'] = (peer, header, write, answered) => calls.ask(peer, header, write, answered);
     this.#calls = calls;
     this.#published = publishedOffset;
@@ -164,7 +163,7 @@ export class Shard implements ChannelHandler {
     const producerIds = new ProducerIds(calls, nodeId, () => image.cluster.brokers.get(nodeId)?.epoch ?? -1);
     const isMetadataCurrent = (): boolean => this.#metadata.isCurrent;
     const lease = new LeaseCheck(clock, config.quorum.fetchTimeoutMs);
-    const waking = { wake, wakeUnlessInTurn: this.#wakeUnlessInTurn };
+    const waking = { wake: this.#wake, wakeUnlessInTurn: this.#wakeUnlessInTurn };
     const link = openLinks(ports, config, stalls).toBrokers;
     const metadataEndOffset = (): number => this.#metadata.endOffset;
     const audit = new AuditLog(log, clock, auditCounts(config, memory));
@@ -188,8 +187,7 @@ export class Shard implements ChannelHandler {
       timer,
       ...waking,
     };
-    const ofReplicas = { ...common, incarnationId, recoveryPoints };
-    this.#replicas = buildReplicas(ofReplicas, this.#replicasHost(link, boot));
+    this.#replicas = buildReplicas({ ...common, incarnationId, recoveryPoints }, this.#replicasHost(link, boot));
     const meters = meterContext(ports, config, memory);
     this.#addressQuotas = new AddressQuotas(meters, image, config, ports.network);
     // The first records of a cluster are its features and its users, in one batch.
