@@ -195,25 +195,30 @@ export class Coordinators {
     else this.#callMemory.execute(call, api, state);
   }
 
-  /** Answers the surveys of the HTTP thread from now on. They are long work, so no turn spends much time on them. */
-  serveSurveys(mailbox: Mailbox): void {
+  /**
+   * Answers the surveys of the HTTP thread from now on. They are long work, so no turn spends much time on them.
+   *
+   * @param more adds the figures of the shard's other parts
+   */
+  serveSurveys(mailbox: Mailbox, more?: (survey: Survey) => Surveying): void {
     let newest: Survey;
     const send = (page: SurveyPage, bytes: number): boolean => mailbox.send(SURVEY_PAGE, page, bytes);
     mailbox.receive(SURVEY, (request) => {
       const survey = (newest = new Survey(request));
-      const step = survey.step(this.#surveying(survey), send, () => {
+      const step = survey.step(this.#surveying(survey, more), send, () => {
         if (survey === newest) this.#steps.add(step);
       });
       this.#steps.add(step);
     });
   }
 
-  *#surveying(survey: Survey): Surveying {
+  *#surveying(survey: Survey, more?: (survey: Survey) => Surveying): Surveying {
     for (const [topic, registered] of this.#byTopic) {
       const phases = (survey.totals.partitions[topic] = {});
       for (const { phase } of this.#coordinatorsOf(registered)) addCount(phases, phase, 1);
       yield* registered.kind.survey(this.#servingStatesOf(registered), survey);
     }
+    if (more !== undefined) yield* more(survey);
   }
 
   *#servingStatesOf(kind: Registered): Iterable<readonly [AnyState, CoordinatorRow]> {

@@ -11,11 +11,14 @@ export interface SurveyRequest {
   readonly id: number;
   /** How many groups and offsets the pages may list, as `Survey.admits` counts them. */
   readonly space: number;
+  /** Whether the pages list share partitions too. */
+  readonly withShares?: boolean;
 }
 
 export interface SurveyPage {
   readonly id: number;
   readonly groups: readonly SurveyedGroup[];
+  readonly shares: readonly SurveyedShare[];
   /** Only the last page has it. */
   readonly end: { readonly totals: SurveyTotals; readonly space: number } | null;
 }
@@ -44,6 +47,26 @@ export interface SurveyedOffsets {
   readonly offsets: readonly number[];
 }
 
+/** The stored progress of a share partition. `topics` has one offset, which is its start offset. */
+export interface SurveyedShare extends Pick<SurveyedGroup, 'id' | 'row' | 'topics'> {
+  readonly groupId: string;
+  /** Records behind the start offset that need no further delivery. */
+  readonly complete: number;
+}
+
+/** Records of a share group in the partitions that one shard leads. */
+export interface ShareRecordCounts {
+  inFlight: number;
+  waiting: number;
+  archiving: number;
+}
+
+/** The records that a shard has handed to share groups since its start. */
+export interface ShareTally {
+  deliveries: number;
+  redeliveries: number;
+}
+
 /** Numbers by the name of a state. A missing name means 0. */
 export type Counts = Record<string, number>;
 
@@ -67,6 +90,8 @@ export class SurveyTotals {
   readonly groups: Counts = {};
   readonly groupTypes: Counts = {};
   readonly transactionalIds: Counts = {};
+  /** By group. */
+  readonly shareRecords = new Map<string, ShareRecordCounts>();
   offsets = 0;
   unlistedOffsets = 0;
   oldestTransactionMs = 0;
@@ -75,6 +100,7 @@ export class SurveyTotals {
   shareMemoryRatio = 0;
   groupTally: GroupTally = { rebalances: 0, commits: 0 };
   transactionTally: TransactionTally = { commits: 0, aborts: 0, timeouts: 0 };
+  shareTally: ShareTally = { deliveries: 0, redeliveries: 0 };
 }
 
 /** Work that yields its cost in the units of `StepQueue`. The state may change at each `yield`. */
@@ -85,12 +111,15 @@ export class Survey {
   readonly totals = new SurveyTotals();
   /** Whether a group or an offset has found no space. */
   isCut = false;
+  readonly withShares: boolean;
   readonly #id: number;
+  readonly #shares: SurveyedShare[] = [];
   readonly #groups: SurveyedGroup[] = [];
   #space: number;
   #bytes = 0;
 
-  constructor({ id, space }: SurveyRequest) {
+  constructor({ id, space, withShares = false }: SurveyRequest) {
+    this.withShares = withShares;
     this.#id = id;
     this.#space = space;
   }
@@ -112,6 +141,10 @@ export class Survey {
     this.#groups.push(group);
   }
 
+  addShare(share: SurveyedShare): void {
+    this.#shares.push(share);
+  }
+
   /** Does a part of the work and sends what it has found. `proceed` is called if there is more to do. */
   step(work: Surveying, send: (page: SurveyPage, bytes: number) => boolean, proceed: () => void): Step {
     return (allowance) => {
@@ -123,7 +156,10 @@ export class Survey {
         else units += next.value;
       }
       const end = isDone ? { totals: this.totals, space: this.#space } : null;
-      const isSent = send({ id: this.#id, groups: this.#groups.splice(0), end }, this.#bytes);
+      const isSent = send(
+        { id: this.#id, groups: this.#groups.splice(0), shares: this.#shares.splice(0), end },
+        this.#bytes,
+      );
       this.#bytes = 0;
       // Without one of its pages, a survey must not look complete.
       if (isSent && !isDone) proceed();

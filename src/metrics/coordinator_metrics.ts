@@ -5,7 +5,8 @@ const GROUP_STATE: Label = {
   name: 'state',
   bound: 'Empty, PreparingRebalance, CompletingRebalance, NotReady, Assigning, Reconciling and Stable',
 };
-const GROUP_TYPE: Label = { name: 'type', bound: 'classic, consumer and streams' };
+const GROUP_TYPE: Label = { name: 'type', bound: 'classic, consumer, share and streams' };
+const SHARE_GROUP: Label = { name: 'group', bound: 'the share groups that the node serves', isPrivate: true };
 const KIND: Label = { name: 'kind', bound: 'groups, transactions and shares' };
 
 /** The names that begin with `kafka_consumergroup` are those of kafka_exporter. */
@@ -80,6 +81,40 @@ export const GROUP_METRICS = {
     'Rebalances in which a group has reached a new generation, or has settled in a new epoch.',
   ),
   commits: counter('millrace_group_offset_commits_total', 'Offsets that were committed, one for each partition.'),
+};
+
+export const SHARE_METRICS = {
+  backlog: gauge(
+    'millrace_sharegroup_backlog',
+    'Offsets up to the high watermark that the group has not dealt with, including those in flight. The node that stores its progress reports it.',
+    SHARE_GROUP,
+    TOPIC,
+    PARTITION,
+  ),
+  oldest: gauge(
+    'millrace_sharegroup_oldest_seconds',
+    'The age of the first record of the backlog by its timestamp, or 0 if there is none. Left out while it is not known.',
+    SHARE_GROUP,
+    TOPIC,
+    PARTITION,
+  ),
+  inFlight: gauge(
+    'millrace_sharegroup_records_in_flight',
+    'Records that members of the group hold, in the partitions that the node leads.',
+    SHARE_GROUP,
+  ),
+  waiting: gauge(
+    'millrace_sharegroup_records_waiting',
+    'Records that were found to be delayed, or are in back-off, in the partitions that the node leads.',
+    SHARE_GROUP,
+  ),
+  archiving: gauge(
+    'millrace_sharegroup_dead_letters_pending',
+    'Records whose dead letters are not written yet. If it does not return to 0, the log of the node says why.',
+    SHARE_GROUP,
+  ),
+  deliveries: counter('millrace_share_deliveries_total', 'Records that members of share groups have acquired.'),
+  redeliveries: counter('millrace_share_redeliveries_total', 'Acquired records that had been delivered before.'),
 };
 
 export const TRANSACTION_METRICS = {

@@ -198,7 +198,7 @@ export class Shard implements ChannelHandler {
     this.#links = buildTransactionLinks(common, writeMarker);
     const shareSettings = new SettingsCache(image, config).ofShareGroup;
     this.#shares = new SharePartitions({ ...common, replicas: this.#replicas, shareSettings });
-    this.#coordinators = buildCoordinators(common, this.#replicas, this.#links, this.#shares.states);
+    this.#coordinators = buildCoordinators(common, this.#replicas, this.#links, this.#shares);
     const node = nodeView(boot, this.#metadata, ports.network, shareSettings);
     const { verifier } = this.#links;
     const serving = buildServing({ ...common, node, channels, calls, verifier }, this.#network, this.#replicas);

@@ -4,7 +4,6 @@ import type { ThreadCalls } from '../calls/thread_calls.ts';
 import { protectiveConfigs } from '../config/coordinator_topics.ts';
 import type { NodeConfig } from '../config/node_config.ts';
 import { Coordinators } from '../coordinator/coordinators.ts';
-import type { ShareStates } from '../coordinator/group/group_cluster.ts';
 import { groupKind } from '../coordinator/group/group_kind.ts';
 import type { TopicNames } from '../coordinator/group/topic_names.ts';
 import type { CoordinatorLeader } from '../coordinator/record_writer.ts';
@@ -22,6 +21,7 @@ import { serveLagReads } from './lag_reads.ts';
 import type { LeaderAppends } from './replicas/leader_appends.ts';
 import type { Replica } from './replicas/replica.ts';
 import type { ShardReplicas } from './replicas/shard_replicas.ts';
+import type { SharePartitions } from './shares/share_partitions.ts';
 import type { TransactionLinks } from './transactions/transaction_links.ts';
 
 interface ShardCoordinatorsOptions {
@@ -44,7 +44,7 @@ export function buildCoordinators(
   options: ShardCoordinatorsOptions,
   { reading }: ShardReplicas,
   { markers, verifier }: TransactionLinks,
-  shareStates: ShareStates,
+  sharePartitions: SharePartitions,
 ): Coordinators {
   const { ports, config, memory, image, isMetadataCurrent, stalls, producerIds, wakeUnlessInTurn } = options;
   const { clock, entropy, kernels, codecs, patterns, log } = ports;
@@ -61,7 +61,7 @@ export function buildCoordinators(
     topics,
     cluster,
     creator,
-    shareStates,
+    shareStates: sharePartitions.states,
     verifier,
     config: config.groups,
   });
@@ -95,7 +95,7 @@ export function buildCoordinators(
     loading,
     wake: wakeUnlessInTurn,
   });
-  coordinators.serveSurveys(ports.mailbox);
+  coordinators.serveSurveys(ports.mailbox, (survey) => sharePartitions.survey(survey));
   serveLagReads(ports.mailbox, { table: memory.table, reading });
   return coordinators;
 }

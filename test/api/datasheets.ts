@@ -23,6 +23,8 @@ export interface Datasheet {
 
 const PARTS: Readonly<Record<string, readonly string[]>> = {
   '00_produce.ts': ['produce/produce_distribution.ts', 'produce/produce_outcomes.ts'],
+  '78_share_fetch.ts': ['share/share_exchange.ts'],
+  '79_share_acknowledge.ts': ['share/share_exchange.ts'],
 };
 
 const HEAD = /^(\w+) \((\d+)\), versions (\d+) to (\d+)/;

@@ -227,7 +227,7 @@ test('offsets are committed, fetched and deleted only for the topics that are al
 
 test('a transaction takes in only what its producer may use, and shows only what the asker may describe', () => {
   const transactionalId = 'mixed';
-  const client = node.client('Write TransactionalId mixed', 'All Topic', 'Read Group');
+  const client = node.client('Write TransactionalId mixed', 'All Topic', 'Read Group', 'Read Group mixed');
   const { producerId, producerEpoch } = client.ask('InitProducerId', { transactionalId, transactionTimeoutMs: 60_000 });
   const producer = { transactionalId, producerId, producerEpoch };
   const add = (by: Client, v3AndBelowTopics: object[]): string[] => {
@@ -250,7 +250,7 @@ test('a transaction takes in only what its producer may use, and shows only what
   for (const api of ['AddOffsetsToTxn', 'TxnOffsetCommit'] as const) {
     deepEqual(errorsOf(client.ask(api, { ...producer, groupId: 'other' })), [GROUP]);
   }
-  deepEqual(errorsOf(client.ask('TxnOffsetCommit', { ...producer, topics: threeBy('name') }, 5)), [
+  deepEqual(errorsOf(client.ask('TxnOffsetCommit', { ...producer, groupId: 'mixed', topics: threeBy('name') }, 5)), [
     TOPIC,
     TOPIC,
     'NONE',

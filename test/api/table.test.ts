@@ -72,7 +72,7 @@ test('each served API has a file whose datasheet agrees with the table', () => {
 test('datasheet, table and handler agree on who serves a request', () => {
   for (const { name, file, servedBy, source } of datasheets.values()) {
     const isForwarded = source.includes('forwardedHandler(');
-    const asksOwners = /host\.append\(|askOwners?\(/.test(source);
+    const asksOwners = /host\.append\(|askOwners?\(|askWith\(this\.host, row\.owner/.test(source);
     const { executes } = apiTable.get(ApiKey[name])!;
     assert.deepEqual(SERVED_BY[servedBy], { executes, isForwarded, asksOwners }, file);
   }

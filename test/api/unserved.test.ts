@@ -9,7 +9,6 @@ import { saslHandshakeRequest } from '../../src/protocol/schema/17_sasl_handshak
 import { describeAclsRequest, describeAclsResponse } from '../../src/protocol/schema/29_describe_acls.ts';
 import { createAclsRequest, createAclsResponse } from '../../src/protocol/schema/30_create_acls.ts';
 import { deleteAclsRequest, deleteAclsResponse } from '../../src/protocol/schema/31_delete_acls.ts';
-import { shareGroupDescribeRequest } from '../../src/protocol/schema/77_share_group_describe.ts';
 import { decodeText } from '../metadata/metadata_fixture.ts';
 import { frameOf, SmallShard } from '../shard/small_shard.ts';
 
@@ -45,12 +44,6 @@ test('each kind of thing that is not served is logged once, with the client', ()
     match(line!.message, what);
     deepEqual([Object.keys(line!.fields), more], [['client', 'peer', 'remedy'], []]);
   }
-});
-
-test('a request that is not served is logged as the feature that it belongs to', () => {
-  const shard = new SmallShard();
-  send(shard, frameOf(shareGroupDescribeRequest, 1, 1, { groupIds: [], includeAuthorizedOperations: false }));
-  match(shard.unserved[0]!.message, /for share groups,/);
 });
 
 test('a rack alone is not logged', () => {

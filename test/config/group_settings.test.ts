@@ -1,6 +1,7 @@
 import { deepEqual, equal, match } from 'node:assert/strict';
 import { test } from 'node:test';
 import { groupSettings } from '../../src/config/group_settings.ts';
+import { SHARE_SETTINGS } from '../coordinator/fake_cluster.ts';
 import { resolveFile, resolveNode } from './sources.ts';
 
 type Configs = Record<string, string>;
@@ -24,6 +25,7 @@ test('the defaults are those of Apache Kafka', () => {
       migrationPolicy: 'bidirectional',
       regexRefreshIntervalMs: 600_000,
     },
+    share: { ...SHARE_SETTINGS, ...common, membersMax: 200, startAgeMs: 0 },
     streams: {
       ...common,
       standbyReplicas: 0,

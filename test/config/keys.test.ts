@@ -85,7 +85,8 @@ test('each key has the same type, default, importance, update mode and synonyms 
 });
 
 test('the configs of groups have the same facts as in Kafka', () => {
-  deepEqual(GROUP_CONFIGS.map((key) => key.name).sort(), Object.keys(kafka.group).sort());
+  const names = GROUP_CONFIGS.map((key) => key.name).filter((name) => !name.startsWith('millrace.'));
+  deepEqual(names.sort(), Object.keys(kafka.group).sort());
   for (const [name, theirs] of Object.entries(kafka.group)) {
     const ours = findGroupConfig(name);
     ok(ours !== null);

@@ -2,6 +2,7 @@ import {
   COORDINATOR_METRICS,
   GROUP_METRICS,
   LAG_METRICS,
+  SHARE_METRICS,
   TRANSACTION_METRICS,
 } from '../../src/metrics/coordinator_metrics.ts';
 import { HEALTH_METRICS } from '../../src/metrics/health_metrics.ts';
@@ -32,6 +33,7 @@ export const METRIC_SECTIONS: readonly MetricSection[] = [
   { title: 'Metadata quorum', metrics: QUORUM_METRICS },
   { title: 'Consumer lag', metrics: LAG_METRICS },
   { title: 'Groups', metrics: GROUP_METRICS },
+  { title: 'Share groups', metrics: SHARE_METRICS },
   { title: 'Transactions', metrics: TRANSACTION_METRICS },
   { title: 'Coordinators', metrics: COORDINATOR_METRICS },
   { title: 'Health', metrics: HEALTH_METRICS },

@@ -7,6 +7,8 @@ import { MemoryAccount, type MemoryBudget } from '../memory_budget.ts';
 import { LogUpkeep } from './log_upkeep.ts';
 import type { ShareHost } from './share_host.ts';
 import { shareFormat, snapshotBytesBound, type ShareRecord } from './share_records.ts';
+import type { CoordinatorRow, Survey, Surveying } from '../survey.ts';
+import { surveyShares } from './share_survey.ts';
 import { memoryOf, ShareStore, snapshotOf, updated, type ShareState } from './share_store.ts';
 import { combine } from './state_batches.ts';
 
@@ -160,6 +162,10 @@ export class ShareCoordinator implements CoordinatorState<ShareRecord> {
     const fields = { group: groupId, usedBytes: this.#budget.usedBytes, bytesMax: this.#host.config.bytesMax };
     this.#context.stalls.rejected('budget', BUDGET_USED, fields);
     return { errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE, errorMessage: BUDGET_USED };
+  }
+
+  survey(row: CoordinatorRow, survey: Survey): Surveying {
+    return surveyShares(this.#store, row, survey);
   }
 
   replay(record: ShareRecord): void {

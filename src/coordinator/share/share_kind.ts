@@ -25,9 +25,10 @@ export function shareKind(host: ShareHost): CoordinatorKind<ShareRecord, ShareCo
     create: (context) => new ShareCoordinator(context, host, budget, copies),
     apis: shareApis,
     executors: () => [],
-    *survey(_states, { totals }) {
-      totals.shareMemoryRatio = budget.usedBytes / bytesMax;
+    *survey(states, survey) {
+      survey.totals.shareMemoryRatio = budget.usedBytes / bytesMax;
       yield 1;
+      if (survey.withShares) for (const [state, row] of states) yield* state.survey(row, survey);
     },
   };
 }

@@ -3,8 +3,9 @@ import { replicaState, RowSnapshot } from '../../shared-memory/partition_table.t
 import type { HttpHost, HttpPart } from '../http_part.ts';
 import type { ObservedNode } from '../observed_node.ts';
 import { writeGroups, writeTotals } from './lag_samples.ts';
-import type { MeasuredGroup, Sample } from './node_sampler.ts';
+import type { MeasuredGroup, MeasuredShare, Sample } from './node_sampler.ts';
 import { Rounds } from './rounds.ts';
+import { writeShares } from './share_samples.ts';
 
 /** The metrics of groups, their lag, and transactions. The first scrape starts the rounds, and has none of them. */
 export function lagPart(host: HttpHost): HttpPart {
@@ -28,12 +29,16 @@ export function lagPart(host: HttpHost): HttpPart {
       exposition.single(LAG_METRICS.age, Math.round(clock.monotonicMs() - sample.takenMs) / 1000);
       if (sample.totals !== null) writeTotals(exposition, sample.totals, groups);
       yield* writeGroups(exposition, groups);
+      yield* writeShares(exposition, stillHere(sample.shares, node), sample.totals ?? []);
     },
   };
 }
 
 /** Drops the groups that another node has taken over since the sample, so that no sum counts them twice, and deleted topics. */
-export function stillHere(groups: readonly MeasuredGroup[], node: ObservedNode): MeasuredGroup[] {
+export function stillHere<Listed extends MeasuredGroup | MeasuredShare>(
+  groups: readonly Listed[],
+  node: ObservedNode,
+): Listed[] {
   const image = node.image();
   const now = new RowSnapshot();
   return groups

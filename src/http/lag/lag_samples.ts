@@ -6,6 +6,7 @@ import {
   COORDINATOR_METRICS,
   GROUP_METRICS,
   LAG_METRICS,
+  SHARE_METRICS,
   TRANSACTION_METRICS,
 } from '../../metrics/coordinator_metrics.ts';
 import type { Exposition } from '../../metrics/exposition.ts';
@@ -143,6 +144,8 @@ const SUMS: readonly (readonly [Metric, (shard: SurveyTotals) => number])[] = [
   [GROUP_METRICS.offsets, (shard) => shard.offsets],
   [GROUP_METRICS.rebalances, (shard) => shard.groupTally.rebalances],
   [GROUP_METRICS.commits, (shard) => shard.groupTally.commits],
+  [SHARE_METRICS.deliveries, (shard) => shard.shareTally.deliveries],
+  [SHARE_METRICS.redeliveries, (shard) => shard.shareTally.redeliveries],
   [TRANSACTION_METRICS.timeouts, (shard) => shard.transactionTally.timeouts],
 ];
 const GROUP_STATES = [
@@ -154,5 +157,5 @@ const GROUP_STATES = [
   'Reconciling',
   'Stable',
 ];
-const GROUP_TYPES = ['classic', 'consumer', 'streams'];
+const GROUP_TYPES = ['classic', 'consumer', 'share', 'streams'];
 const COORDINATOR_STATES = ['loading', 'serving', 'failed'];

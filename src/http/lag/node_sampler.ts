@@ -1,6 +1,6 @@
-import { LagMeter, type Measured } from '../../admin/lag/lag_meter.ts';
+import { LagMeter, type LagMeterOptions, type Measured } from '../../admin/lag/lag_meter.ts';
 import { clientCodecs } from '../../admin/records/record_bytes.ts';
-import type { SurveyedGroup, SurveyTotals } from '../../coordinator/survey.ts';
+import type { SurveyedGroup, SurveyedShare, SurveyTotals } from '../../coordinator/survey.ts';
 import type { TopicImage } from '../../metadata/topic_image.ts';
 import type { HttpHost } from '../http_part.ts';
 import type { ObservedNode } from '../observed_node.ts';
@@ -8,12 +8,14 @@ import type { LeaderConnections } from './leader_connections.ts';
 import { OwnShards } from './own_shards.ts';
 
 export type MeasuredGroup = Measured<SurveyedGroup, TopicImage>;
+export type MeasuredShare = Measured<SurveyedShare, TopicImage>;
 
 /** What one round has found. */
 export interface Sample {
   /** Monotonic time at which the round began. */
   readonly takenMs: number;
   readonly groups: readonly MeasuredGroup[];
+  readonly shares: readonly MeasuredShare[];
   /** By shard. Null unless all have answered. */
   readonly totals: readonly SurveyTotals[] | null;
 }
@@ -24,7 +26,7 @@ export function nodeSampler(host: HttpHost, node: ObservedNode): () => Promise<S
   const { nodeId } = node.config;
   const own = new OwnShards(node, host.mailboxes, clock);
   let connections: LeaderConnections | null = null;
-  const meter = new LagMeter<TopicImage, SurveyedGroup>({
+  const options: LagMeterOptions<TopicImage> = {
     clock,
     codecs: clientCodecs(),
     topicById: (id) => node.image().topicById(id),
@@ -33,14 +35,16 @@ export function nodeSampler(host: HttpHost, node: ObservedNode): () => Promise<S
       const leaderId = slot < 0 ? -1 : node.columns.leaderOf(slot);
       return leaderId === nodeId ? own : leaderId < 0 ? null : (connections?.leader(leaderId) ?? null);
     },
-  });
+  };
+  const groupMeter = new LagMeter<TopicImage, SurveyedGroup>(options);
+  const shareMeter = new LagMeter<TopicImage, SurveyedShare>(options);
   return async () => {
     const takenMs = clock.monotonicMs();
-    const { groups, totals } = await own.survey();
-    if (groups.length > 0 && node.image().cluster.brokers.size > 1) {
+    const { groups, shares, totals } = await own.survey();
+    if (groups.length + shares.length > 0 && node.image().cluster.brokers.size > 1) {
       connections ??= new (await import('./leader_connections.ts')).LeaderConnections(host, node);
       connections.refresh();
     }
-    return { takenMs, totals, groups: await meter.measure(groups) };
+    return { takenMs, totals, groups: await groupMeter.measure(groups), shares: await shareMeter.measure(shares) };
   };
 }

@@ -3,6 +3,7 @@ import {
   SURVEY,
   SURVEY_PAGE,
   type SurveyedGroup,
+  type SurveyedShare,
   type SurveyPage,
   type SurveyTotals,
 } from '../../coordinator/survey.ts';
@@ -17,6 +18,7 @@ import type { ObservedNode } from '../observed_node.ts';
 
 export interface NodeSurvey {
   readonly groups: readonly SurveyedGroup[];
+  readonly shares: readonly SurveyedShare[];
   /** By shard. Null unless all have answered, because a sum would then be too small. */
   readonly totals: readonly SurveyTotals[] | null;
 }
@@ -46,25 +48,28 @@ export class OwnShards implements Leader<TopicImage> {
 
   async survey(): Promise<NodeSurvey> {
     const groups: SurveyedGroup[] = [];
+    const shares: SurveyedShare[] = [];
     const totals: SurveyTotals[] = [];
     let space = LISTED_MAX;
     for (const mailbox of this.#mailboxes.slice(1)) {
-      const listed: SurveyedGroup[] = [];
+      const pages: SurveyPage[] = [];
       const end = await this.#ask<SurveyPage['end']>((id, answer) => {
         this.#takePage = (page) => {
-          listed.push(...page.groups);
+          pages.push(page);
           if (page.end !== null) answer(page.end);
         };
-        return mailbox.send(SURVEY, { id, space });
+        return mailbox.send(SURVEY, { id, space, withShares: true });
       });
       if (end === null) continue;
       space = end.space;
       totals.push(end.totals);
-      for (const group of listed) groups.push(group);
+      for (const page of pages) {
+        groups.push(...page.groups);
+        shares.push(...page.shares);
+      }
     }
-    // A group whose partition has just moved to another shard can be listed by both.
-    const distinct = [...new Map(groups.map((group) => [group.id, group])).values()];
-    return { groups: distinct, totals: totals.length === this.#mailboxes.length - 1 ? totals : null };
+    const isWhole = totals.length === this.#mailboxes.length - 1;
+    return { groups: distinct(groups), shares: distinct(shares), totals: isWhole ? totals : null };
   }
 
   ends(partitions: readonly Partition<TopicImage>[]): Promise<(LogEnds | null)[]> {
@@ -110,3 +115,8 @@ export class OwnShards implements Leader<TopicImage> {
 
 /** The groups and offsets of a node that get series of their own. */
 const LISTED_MAX = 50_000;
+
+/** A group whose partition has just moved to another shard can be listed by both. */
+function distinct<Listed extends { readonly id: string }>(listed: readonly Listed[]): Listed[] {
+  return [...new Map(listed.map((one) => [one.id, one])).values()];
+}

@@ -60,6 +60,11 @@ export class LedSharePartition {
     this.#usedMs = this.#nowMs;
   }
 
+  /** Undefined until the state is loaded. */
+  get counts(): Ledger['spans']['counts'] | undefined {
+    return this.#stored.ledger?.spans.counts;
+  }
+
   acquire(request: AcquireRequest): AcquireResponse {
     const { memberId, session, isNew } = request;
     const nowMs = (this.#usedMs = this.#nowMs);

@@ -3,6 +3,7 @@ import type { ReceivedCall } from '../../calls/call_header.ts';
 import { executorOf, type Executor } from '../../calls/executor.ts';
 import type { AcquireRequest, AcquireResponse } from '../../calls/share_calls.ts';
 import { Call } from '../../calls/table.ts';
+import type { ShareTally, Survey, Surveying } from '../../coordinator/survey.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
 import { LetterPost } from './letter_post.ts';
 import { PieceReader } from './piece_reader.ts';
@@ -19,6 +20,7 @@ export class SharePartitions {
   readonly #bySlot = new Map<number, Map<string, LedSharePartition>>();
   /** The partitions that each session has asked for records. */
   readonly #bySession = new Map<number, Set<LedSharePartition>>();
+  readonly #tally: ShareTally = { deliveries: 0, redeliveries: 0 };
   #count = 0;
   #changed = new Set<LedSharePartition>();
   #later: (() => void)[] = [];
@@ -108,6 +110,24 @@ export class SharePartitions {
     return Math.min(this.#host.deadlines.nextMs(), this.states.remote.nextMs, this.#tools.post.remote.nextMs);
   }
 
+  /** Counts the records of each group for the metrics. */
+  *survey(survey: Survey): Surveying {
+    const { shareRecords } = survey.totals;
+    survey.totals.shareTally = { ...this.#tally };
+    for (const ofSlot of this.#bySlot.values()) {
+      for (const [groupId, { counts }] of ofSlot) {
+        if (counts !== undefined && (shareRecords.has(groupId) || survey.admits(1, groupId.length))) {
+          const sum = shareRecords.get(groupId) ?? { inFlight: 0, waiting: 0, archiving: 0 };
+          shareRecords.set(groupId, sum);
+          sum.inFlight += counts.inFlight;
+          sum.waiting += counts.waiting;
+          sum.archiving += counts.archiving;
+        }
+        yield SURVEY_UNITS;
+      }
+    }
+  }
+
   close(): void {
     this.#isClosed = true;
     this.states.remote.close();
@@ -121,7 +141,12 @@ export class SharePartitions {
     if (partition === null) return { ...NOTHING_ACQUIRED, isIdle: true };
     const used = this.#bySession.get(session) ?? new Set<LedSharePartition>();
     this.#bySession.set(session, used.add(partition));
-    return partition.acquire(request);
+    const acquired = partition.acquire(request);
+    for (const { firstOffset, lastOffset, deliveryCount } of acquired.ranges) {
+      this.#tally.deliveries += lastOffset - firstOffset + 1;
+      if (deliveryCount > 1) this.#tally.redeliveries += lastOffset - firstOffset + 1;
+    }
+    return acquired;
   }
 
   /** Returns -1 unless this shard leads the partition that the caller has meant. */
@@ -166,4 +191,5 @@ export class SharePartitions {
 
 const PARTITIONS_MAX = 20_000;
 const TOO_MANY = `a share group gets no records because a shard serves ${PARTITIONS_MAX} share partitions already; add brokers or shards`;
+const SURVEY_UNITS = 4;
 const QUIET_MS = 15_000;

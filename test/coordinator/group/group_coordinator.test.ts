@@ -58,13 +58,11 @@ suite('the __consumer_offsets that Apache Kafka wrote', () => {
       });
   }
 
-  const served = expectedGroups.filter(({ type }) => type !== 'Share');
-
   test('has the same groups and offsets here', () => {
     const machines = coordinators();
     equal(machines.length, 2);
-    deepEqual(machines.flatMap((groups) => groups.list()).toSorted(), served.map(({ groupId }) => groupId).toSorted());
-    for (const { groupId, type, state, offsets } of served) {
+    deepEqual(machines.flatMap((groups) => groups.list()).toSorted(), expectedGroups.map(({ groupId }) => groupId).toSorted());
+    for (const { groupId, type, state, offsets } of expectedGroups) {
       const groups = machines.find((machine) => machine.list().includes(groupId))!;
       ok(groups.list({ typesFilter: [type], statesFilter: [state] }).includes(groupId), groupId);
       deepEqual(

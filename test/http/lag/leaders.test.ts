@@ -88,7 +88,7 @@ test('a silent shard leaves out its groups and the sums, and its late page does 
     };
     const answer = (group: string, isLast: boolean): void => {
       const end = isLast ? { totals: new SurveyTotals(), space: 7 } : null;
-      receivers[0]!({ id: asked.at(-1)!.id, groups: [groupOf(group)], end });
+      receivers[0]!({ id: asked.at(-1)!.id, groups: [groupOf(group)], shares: [], end });
     };
     return { mailbox, asked, answer };
   });
