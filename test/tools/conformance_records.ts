@@ -18,7 +18,7 @@ const codecs = realCodecs();
 export function decodedRecords(bytes: Uint8Array | null): Json {
   const records: Json[] = [];
   for (const each of readBatches(bytes ?? new Uint8Array(0))) {
-    for (const { offset, timestamp, key, value } of each.records) {
+    for (const { offset, timestamp, key, value, headers } of each.records) {
       const { producerId, leaderEpoch, transactional } = each;
       records.push({
         offset,
@@ -28,6 +28,7 @@ export function decodedRecords(bytes: Uint8Array | null): Json {
         producerId,
         leaderEpoch,
         transactional,
+        ...(headers.length > 0 && { headers: Object.fromEntries(headers.map((header) => header.map(text))) as Json }),
       });
     }
     if (each.unreadable !== null) records.push({ unreadable: each.unreadable });
@@ -48,7 +49,7 @@ export function batchesAsJson(base64: string): Json {
       timestamp,
       key: hex(key),
       value: hex(value),
-      headers,
+      headers: headers.map((header) => header.map(hex)),
     })),
   }));
 }
@@ -67,7 +68,8 @@ interface RecordRead {
   readonly timestamp: number;
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;
-  readonly headers: readonly Json[];
+  /** Pairs of a key and a value. */
+  readonly headers: readonly (Uint8Array | null)[][];
 }
 
 function readBatches(bytes: Uint8Array): BatchRead[] {
@@ -127,11 +129,11 @@ function readBatch(view: DataView, bytes: Uint8Array, start: number, end: number
 
 function readRecord(walker: RecordWalker): RecordRead {
   const { bytes, offset, timestamp } = walker;
-  const headers: Json[] = [];
+  const headers: (Uint8Array | null)[][] = [];
   while (walker.nextHeader()) {
     headers.push([
-      hex(piece(bytes, walker.headerKeyStart, walker.headerKeyEnd)),
-      hex(piece(bytes, walker.headerValueStart, walker.headerValueEnd)),
+      piece(bytes, walker.headerKeyStart, walker.headerKeyEnd),
+      piece(bytes, walker.headerValueStart, walker.headerValueEnd),
     ]);
   }
   const key = piece(bytes, walker.keyStart, walker.keyEnd);

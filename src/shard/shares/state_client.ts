@@ -77,6 +77,8 @@ export class StateClient implements ShareStates {
   }
 
   summarize(key: SharePartition, done: (summary: StateSummary) => void): void {
+    const { image, later } = this.#host;
+    if (image.topicByName(SHARE_STATE_TOPIC) === undefined) return later(() => done(NOTHING_STORED));
     this.#ask(SUMMARIZE, { key, fields: { leaderEpoch: 0 } }, (outcome) => done(outcome as StateSummary));
   }
 
@@ -178,6 +180,13 @@ const END_OFFSETS: QuestionKind<
 };
 
 const NO_COORDINATOR = unavailable(`a partition of ${SHARE_STATE_TOPIC} has no leader`);
+const NOTHING_STORED = {
+  errorCode: ErrorCode.NONE,
+  errorMessage: null,
+  startOffset: -1,
+  leaderEpoch: 0,
+  deliveryCompleteCount: -1,
+};
 const BUSY = unavailable('the shard of the share coordinator is overloaded');
 /** The last of these comes from a coordinator that has not heard of a new partition yet. */
 const NOT_READY: ReadonlySet<number> = new Set([
