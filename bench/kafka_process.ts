@@ -121,6 +121,8 @@ function configuration(directory: string, port: number, controllerPort: number):
     'offsets.topic.replication.factor=1',
     'transaction.state.log.replication.factor=1',
     'transaction.state.log.min.isr=1',
+    'share.coordinator.state.topic.replication.factor=1',
+    'share.coordinator.state.topic.min.isr=1',
     'group.initial.rebalance.delay.ms=0',
     'message.max.bytes=16777216',
     'log.segment.delete.delay.ms=1',

@@ -61,6 +61,7 @@ export interface StateRow {
     | 'quorum'
     | 'replication'
     | 'transactions'
+    | 'queues'
     | 'secured'
     | 'commands'
     | 'replicas'
@@ -71,7 +72,8 @@ export interface StateRow {
     | 'growth';
   /**
    * Number of connections, topics, partitions, members, groups, offsets, segments, records or megabytes; of partitions per commit for
-   * `offset-commits`; of shards for `loaded`; of producers for `transactions`; of ACLs for `secured`.
+   * `offset-commits`; of shards for `loaded`; of producers for `transactions`; of consumers for `queues`;
+   * of ACLs for `secured`.
    */
   readonly count: number;
   readonly repetitions: number;
@@ -413,6 +415,15 @@ const stateRows: readonly StateRow[] = [
     title: '64 producers whose transactions write 100 B to 1 or to 100 partitions, on one broker and on three',
     state: 'transactions',
     count: 64,
+    repetitions: 1,
+  },
+  {
+    kind: 'state',
+    name: 'queues',
+    title:
+      'a share group of 1, 16 or 200 consumers accepts records of 100 B from one partition, by batch or one by one',
+    state: 'queues',
+    count: 200,
     repetitions: 1,
   },
   {

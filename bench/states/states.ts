@@ -23,6 +23,7 @@ import { replicate } from './replication.ts';
 import { latencyBesideRetention, removeManySegments } from './retention.ts';
 import { loadSecured, loadSecuredLimit } from './secured.ts';
 import { BuiltSubject, settledMemory, sleep, type RunningBroker, type Subject } from './subject.ts';
+import { workOff } from './queues.ts';
 import { transact } from './transactions.ts';
 
 const MIB = 2 ** 20;
@@ -79,6 +80,8 @@ export function measureState(row: StateRow, subject: Subject, tools: StateTools)
       return subject.controller === null ? Promise.resolve([]) : replicate(subject.controller, tools);
     case 'transactions':
       return transact(subject, row.count, tools);
+    case 'queues':
+      return workOff(subject, row.count, tools);
     case 'secured':
       return loadSecured(subject, row.count, tools);
     case 'replicas':

@@ -1,4 +1,4 @@
-import { equal, ok } from 'node:assert/strict';
+import { deepEqual, equal, ok } from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { apiTable, type ApiEntry } from '../../src/api/table.ts';
@@ -25,12 +25,7 @@ test('the tables in docs/protocol.md match the program', () => {
     'key | API | served | of Kafka | takes effect | order | permissions | not done yet',
     served,
   );
-  after = withTable(
-    after,
-    'not served',
-    'key | API | of Kafka',
-    others.map((api) => `${api.key} | ${api.name} | ${versions(api.minVersion, api.maxStableVersion)}`),
-  );
+  deepEqual(others, [], 'docs/differences.md says that every request is served');
   after = withTable(
     after,
     'own',
