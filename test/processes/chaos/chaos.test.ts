@@ -32,9 +32,10 @@ after(async () => {
 });
 
 test('clients lose nothing when a node is killed and another one is isolated', limited, async () => {
-  const { findings, history, transactions, events } = await runRound(cluster, SEED, SHORT);
+  const { findings, history, transactions, accepted, events } = await runRound(cluster, SEED, SHORT);
   assert.deepEqual(findings, [], events.join());
   assert.ok(history.sends.some(({ outcome }) => outcome === 'ok'));
+  assert.ok(accepted > 0);
 
   // The checks themselves: without the reads of one record, they must miss this one and no other.
   const acknowledged = history.sends.filter(({ outcome }) => outcome === 'ok');

@@ -25,6 +25,7 @@ const settings: Settings = {
   'offsets.topic.replication.factor': 3,
   'offsets.topic.num.partitions': 3,
   'transaction.state.log.num.partitions': 3,
+  'share.coordinator.state.topic.num.partitions': 3,
   'group.initial.rebalance.delay.ms': 0,
   'broker.session.timeout.ms': 3000,
   'broker.heartbeat.interval.ms': 500,

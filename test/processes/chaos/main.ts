@@ -42,7 +42,7 @@ async function runSeries(seeds: readonly number[]): Promise<readonly number[]> {
       const acknowledged = round.history.sends.filter(({ outcome }) => outcome === 'ok').length;
       const { length } = round.transactions.attempts;
       console.log(
-        `${seed}: ${seconds} s, ${acknowledged} acknowledged, ${length} transactions; ${round.events.join('; ')}`,
+        `${seed}: ${seconds} s, ${acknowledged} acknowledged, ${length} transactions, ${round.accepted} accepted; ${round.events.join('; ')}`,
       );
       findings.push(...round.findings.map(({ rule, detail }) => `${rule}: ${detail}`));
     } catch (error) {

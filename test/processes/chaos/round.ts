@@ -9,6 +9,7 @@ import { readRecords } from '../record_batch.ts';
 import type { ChaosCluster } from './chaos_cluster.ts';
 import { connectKafkajs, createTopic } from './kafkajs.ts';
 import { nameOf, PatientProducer, StubbornProducer, type Scene } from './producers.ts';
+import { QueueWorkload } from './queue_workload.ts';
 import { ReadingGroup } from './reading_group.ts';
 import { possibleFaults, strike } from './faults.ts';
 import { batchesOf, difference, type StoredBatch } from './replica_logs.ts';
@@ -19,6 +20,8 @@ export interface Round {
   readonly findings: readonly Finding[];
   readonly history: History;
   readonly transactions: TransactionHistory;
+  /** Records whose acceptance by the share group was confirmed. */
+  readonly accepted: number;
   /** What struck the cluster. */
   readonly events: readonly string[];
 }
@@ -52,6 +55,8 @@ export async function runRound(cluster: ChaosCluster, seed: number, kinds?: read
   const workload = clients.use(new TransactionWorkload(transactional, cluster.nodes, seed));
   // The coordinators' topics get a replica on each broker that is there at their first use.
   await within(eventLimitMs, workload.served(), () => 'the first transactions');
+  const queue = clients.use(new QueueWorkload(scene, cluster.nodes));
+  await within(eventLimitMs, queue.start(seed), () => queue.describe());
   const stubborn = cluster.nodes.map(({ id, port }) => new StubbornProducer(scene, id, port));
   const patient = Array.from(
     { length: PARTITIONS },
@@ -81,15 +86,17 @@ export async function runRound(cluster: ChaosCluster, seed: number, kinds?: read
   await readReplicas(cluster.nodes, transactional, findings);
   const ends = await readReplicas(cluster.nodes, scene, findings);
   await expect('a group does not catch up', group.caughtUp(ends), () => `${group.describe()} of ${ends.join()}`);
+  await expect('a share group does not catch up', queue.caughtUp(ends), () => `${queue.describe()} of ${ends.join()}`);
   await group.stop();
   await admin.deleteTopics({ topics });
   findings.push(
     ...group.findings,
+    ...queue.findings,
     ...check(scene.history),
     ...workload.findings,
     ...checkTransactions(workload.history),
   );
-  return { findings, history: scene.history, transactions: workload.history, events };
+  return { findings, history: scene.history, transactions: workload.history, accepted: queue.confirmed, events };
 }
 
 /** Returns what is wrong with the responses and records that the clients got. */
