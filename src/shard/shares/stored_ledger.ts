@@ -29,6 +29,8 @@ export class StoredLedger {
   readonly #changed: () => void;
   readonly #trouble: Trouble;
   #stateEpoch = -1;
+  /** The last offset that the stored batches name, or -1. */
+  #lastStoredOffset = -1;
   #doing: 'nothing' | 'reading' | 'writing' | 'closed' = 'nothing';
   #mustRead = true;
   /** The write that has not succeeded yet, and who waits for it. */
@@ -92,17 +94,26 @@ export class StoredLedger {
         this.#mustRead = true;
         return this.#failed(state);
       }
-      // A group that was deleted and created again can have the same state epoch, but it has no start offset yet.
-      const isSame = state.stateEpoch === this.#stateEpoch && state.startOffset === this.ledger?.spans.startOffset;
-      if (isSame) this.#succeeded();
+      if (this.#isOwn(state)) this.#succeeded();
       else this.#load(state);
     });
+  }
+
+  /** A group that was deleted and created again can have the same state epoch and start offset, but it has no batches. */
+  #isOwn({ stateEpoch, startOffset, stateBatches }: StoredState): boolean {
+    const lacksBatches = stateBatches.length === 0 && this.#lastStoredOffset >= startOffset;
+    return stateEpoch === this.#stateEpoch && startOffset === this.ledger?.spans.startOffset && !lacksBatches;
+  }
+
+  #noteStored(batches: StoredState['stateBatches']): void {
+    for (const { lastOffset } of batches) this.#lastStoredOffset = Math.max(this.#lastStoredOffset, lastOffset);
   }
 
   #load({ stateEpoch, startOffset, stateBatches }: StoredState): void {
     const settings = this.#host.shareSettings(this.#led.key.groupId);
     this.#forget();
     this.#stateEpoch = stateEpoch;
+    this.#noteStored(stateBatches);
     const loaded = (offset: number): void => {
       this.ledger = new Ledger(settings, offset, stateBatches);
       this.#succeeded();
@@ -145,6 +156,7 @@ export class StoredLedger {
       if (outcome.errorCode !== ErrorCode.NONE) return this.#failed(outcome);
       this.#write = null;
       this.ledger!.stored(write);
+      this.#noteStored(write.stateBatches);
       this.#succeeded();
       for (const confirm of this.#awaitingWrite.splice(0)) confirm(ErrorCode.NONE);
     });
@@ -169,6 +181,7 @@ export class StoredLedger {
 
   #forget(): void {
     this.ledger = null;
+    this.#lastStoredOffset = -1;
     this.#write = null;
     this.#reject(ErrorCode.NOT_LEADER_OR_FOLLOWER);
   }
