@@ -22,12 +22,12 @@ export interface LetterSource {
   readonly partition: number;
 }
 
-/** Returns the first letters that are due, without copies. */
-export function dueLetters({ spans }: Ledger): Letter[] {
+/** Returns the first letters that are due from an offset on, without copies. */
+export function dueLetters({ spans }: Ledger, fromOffset = 0): Letter[] {
   const letters: Letter[] = [];
   for (const { state, isStored, firstOffset, lastOffset, deliveryCount, isRejected } of spans.all) {
     if (state !== DeliveryState.archiving || !isStored) continue;
-    for (let offset = firstOffset; offset <= lastOffset; offset++) {
+    for (let offset = Math.max(firstOffset, fromOffset); offset <= lastOffset; offset++) {
       if (letters.push({ offset, deliveryCount, isRejected, key: null, value: null }) === LETTERS_MAX) return letters;
     }
   }

@@ -136,5 +136,6 @@ const OPEN_KEY = 'errors.deadletterqueue.group.enable';
 const MISSING = `the topic does not exist: create it with ${OPEN_KEY}=true`;
 const CLOSED = `the topic takes no letters: set its config ${OPEN_KEY}=true`;
 const BEING_CREATED = 'the topic is being created';
-const TOO_LARGE = 'a letter is too large: raise max.message.bytes of the topic';
+/** The only reason that concerns just the first of the letters. */
+export const TOO_LARGE = 'a letter is too large: raise max.message.bytes of the topic';
 const BATCH_BYTES = 1024 * 1024;

@@ -10,7 +10,7 @@ import type { Span } from '../../partition/share/spans.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
 import type { Acknowledgement, OffsetRange } from '../../protocol/share_partition.ts';
 import { RowSnapshot } from '../../shared-memory/partition_table.ts';
-import type { LetterPost } from './letter_post.ts';
+import { TOO_LARGE, type LetterPost } from './letter_post.ts';
 import { LookAhead, type SharedReading } from './look_ahead.ts';
 import type { ShareHost } from './share_host.ts';
 import type { StateClient } from './state_client.ts';
@@ -45,6 +45,8 @@ export class LedSharePartition {
   #recordLocksMax = 0;
   #usedMs: number;
   #countedSpans = 0;
+  /** Letters in front of this offset are too large. They are tried again after all others. */
+  #lettersFrom = 0;
   #isWaking = false;
   #isPosting = false;
   #isClosed = false;
@@ -187,15 +189,17 @@ export class LedSharePartition {
     const { host, post } = this.#tools;
     const { key, topic, slot } = this.led;
     const settings = host.shareSettings(key.groupId);
-    const letters = dueLetters(ledger);
+    let letters = dueLetters(ledger, this.#lettersFrom);
+    if (letters.length === 0 && this.#lettersFrom > 0) letters = dueLetters(ledger, (this.#lettersFrom = 0));
     if (letters.length === 0) return;
     const posted = (outcome: number | string): void => {
       this.#isPosting = false;
       this.#changed();
+      if (outcome === TOO_LARGE) this.#lettersFrom = letters[0]!.offset + 1;
       if (typeof outcome === 'string') {
         return this.#letterTrouble.note(LETTERS_WAIT, { deadLetterTopic: settings.deadLetterTopic, why: outcome });
       }
-      this.#letterTrouble.end();
+      if (this.#lettersFrom === 0) this.#letterTrouble.end();
       for (const { offset } of letters.slice(0, outcome)) ledger.archive(offset, offset);
     };
     this.#isPosting = true;
