@@ -114,7 +114,8 @@ export class LedSharePartition {
   /** Does all that is due. */
   proceed(nowMs: number): void {
     if (this.#isClosed) return;
-    if (nowMs >= this.#usedMs + this.#unusedMsMax) return this.#tools.unused(this);
+    const isUnwanted = this.#stored.isOutdated && this.#waiting.size === 0;
+    if (isUnwanted || nowMs >= this.#usedMs + this.#unusedMsMax) return this.#tools.unused(this);
     const ledger = this.#refreshed();
     if (ledger !== null && ledger.nextMs <= nowMs) ledger.expire(nowMs);
     while (ledger !== null && this.#waiting.size > 0 && !this.#isWaking && this.#next(nowMs) !== null) {
@@ -197,6 +198,8 @@ export class LedSharePartition {
       this.#changed();
       if (outcome === TOO_LARGE) this.#lettersFrom = letters[0]!.offset + 1;
       if (typeof outcome === 'string') {
+        // A group without consumers may have been deleted, and only its coordinator knows.
+        if (this.#waiting.size === 0 && this.#nowMs >= this.#usedMs + DESERTED_MS) this.#stored.doubt();
         return this.#letterTrouble.note(LETTERS_WAIT, { deadLetterTopic: settings.deadLetterTopic, why: outcome });
       }
       if (this.#lettersFrom === 0) this.#letterTrouble.end();
@@ -226,6 +229,7 @@ export const NOTHING_ACQUIRED: AcquireResponse = {
 /** Shared by all partitions of the thread, because a snapshot is large. */
 const row = new RowSnapshot();
 const UNUSED_MS_MAX = 10 * 60_000;
+const DESERTED_MS = 1000;
 const UNLOADED_MS_MAX = 20_000;
 const LETTERS_WAIT =
   'records of a share group wait for their dead letters, which cannot be written; remove the cause, or clear errors.deadletterqueue.topic.name to archive them without letters';

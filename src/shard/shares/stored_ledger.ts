@@ -23,6 +23,8 @@ type Confirm = (errorCode: ErrorCode) => void;
 export class StoredLedger {
   /** Null until the state is loaded. */
   ledger: Ledger | null = null;
+  /** True while the coordinator says that this leader has no state: it is deleted, reset, or that of a later leader. */
+  isOutdated = false;
   readonly #host: ShareHost;
   readonly #states: StateClient;
   readonly #led: LedPartition;
@@ -163,6 +165,7 @@ export class StoredLedger {
   }
 
   #succeeded(): void {
+    this.isOutdated = false;
     this.#doing = 'nothing';
     this.#trouble.end();
     this.#changed();
@@ -170,7 +173,8 @@ export class StoredLedger {
 
   #failed({ errorCode, errorMessage: why }: StateOutcome): void {
     this.#doing = 'nothing';
-    if (OUTDATED.has(errorCode)) {
+    this.isOutdated = OUTDATED.has(errorCode);
+    if (this.isOutdated) {
       this.#forget();
       this.#mustRead = true;
     } else this.#reject(ErrorCode.COORDINATOR_NOT_AVAILABLE);
