@@ -4,7 +4,7 @@ import { producerIdAt } from '../../log/producer_id.ts';
 import type { Codecs } from '../../port/codecs.ts';
 import { baseOffsetOf, isControl, isTransactional, PRODUCER_ID_AT, sizeOf } from '../../protocol/record_batch.ts';
 import type { RecordWalker } from '../../protocol/records.ts';
-import { DELIVER_AT_HEADER, type OffsetRange } from '../../protocol/share_partition.ts';
+import { DELIVER_AT_HEADER, DeliveryState, type OffsetRange } from '../../protocol/share_partition.ts';
 import type { Ledger } from './ledger.ts';
 import { visitRecords, type LogPiece } from './log_piece.ts';
 
@@ -50,13 +50,26 @@ export function sortBatches(
         bytes,
         offsetCount: endOffset - baseOffset,
       };
-      ledger.place(firstOffset, lastOffset, place);
-      if (delays !== null) delayRecords(ledger, piece, at, { firstOffset, lastOffset }, delays);
+      const ranges = [{ firstOffset, lastOffset }, ...unplacedBetween(ledger, lastOffset, endOffset)];
+      for (const range of ranges) ledger.place(range.firstOffset, range.lastOffset, place);
+      if (delays !== null) delayRecords(ledger, piece, at, ranges, delays);
     }
     if (offset < endOffset) break;
     at += bytes;
   }
   return { offset, at };
+}
+
+/**
+ * Returns the other ranges of a batch whose wait has ended. They are sorted along, because a read for each took 0.2 ms in
+ * batches of 2,000 records. Both bounds are excluded.
+ */
+function unplacedBetween({ spans }: Ledger, afterOffset: number, endOffset: number): OffsetRange[] {
+  if (afterOffset + 1 >= endOffset) return [];
+  return spans.all
+    .filter(({ firstOffset }) => firstOffset > afterOffset && firstOffset < endOffset)
+    .filter((span) => span.state === DeliveryState.available && span.isStored && span.untilMs === 0 && !span.batch)
+    .map(({ firstOffset, lastOffset }) => ({ firstOffset, lastOffset: Math.min(lastOffset, endOffset - 1) }));
 }
 
 /** Whether a batch is a marker, belongs to an aborted transaction, or has lost all its records to compaction. */
@@ -68,11 +81,19 @@ function isHidden({ view, aborted }: LogPiece, at: number): boolean {
   return aborted.some((one) => one.producerId === id && one.firstOffset <= offset && offset <= one.lastOffset);
 }
 
-function delayRecords(ledger: Ledger, piece: LogPiece, at: number, range: OffsetRange, delays: Delays): void {
+function delayRecords(
+  ledger: Ledger,
+  piece: LogPiece,
+  at: number,
+  ranges: readonly OffsetRange[],
+  delays: Delays,
+): void {
   const { codecs, nowMs, wallMs } = delays;
+  let next = 0;
   visitRecords(piece, at, codecs, (record) => {
     const { offset } = record;
-    if (record.headerCount === 0 || offset < range.firstOffset || offset > range.lastOffset) return;
+    while (next < ranges.length && ranges[next]!.lastOffset < offset) next++;
+    if (record.headerCount === 0 || next === ranges.length || offset < ranges[next]!.firstOffset) return;
     const waitMs = deliveryTimeOf(record) - wallMs;
     if (waitMs > 0) ledger.delay(offset, offset, nextLookMs(nowMs, waitMs));
   });
