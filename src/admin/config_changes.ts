@@ -204,4 +204,4 @@ const WARNINGS_MAX = 10;
 const RELOADED_BY_KAFKA = /^[^A-Z]*ssl\.(?:key|keystore|truststore)\./;
 /** Configs that a broker may list only while they are set. */
 const UNLISTED =
-  /^replica\.alter\.log\.dirs\.io\.|\.throttled\.rate$|^internal\.segment\.bytes$|^streams\.(?:acceptable\.recovery\.lag|task\.offset\.interval\.ms)$/;
+  /^replica\.alter\.log\.dirs\.io\.|\.throttled\.rate$|^internal\.segment\.bytes$|^streams\.(?:acceptable\.recovery\.lag|task\.offset\.interval\.ms)$|^millrace\.share\.(?:backoff\.(?:max\.)?ms|delay\.enable)$/;

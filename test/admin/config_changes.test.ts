@@ -37,7 +37,7 @@ test('a change warns of a mistyped or overridden name, but not of one that broke
   ]);
 });
 
-test('a config of streams groups that brokers list only while it is set causes no warning', async () => {
+test('a config of groups that brokers list only while it is set causes no warning', async () => {
   const cluster = {
     anyBroker: () => Promise.resolve(1),
     versionsOf: () => Promise.resolve({ isMillrace: true }),
@@ -46,6 +46,8 @@ test('a config of streams groups that brokers list only while it is set causes n
   Object.setPrototypeOf(cluster, ClusterClient.prototype);
   const set = { 'streams.acceptable.recovery.lag': '5', 'streams.task.offset.interval.ms': '20000' };
   deepEqual((await alterConfigs(cluster, { group: 'counter' }, { set })).warnings, []);
+  const unset = ['millrace.share.backoff.ms', 'millrace.share.backoff.max.ms', 'millrace.share.delay.enable'];
+  deepEqual((await alterConfigs(cluster, { group: 'workers' }, { unset })).warnings, []);
 });
 
 test('a change of TLS warns of a listener that keeps its own value', async () => {
