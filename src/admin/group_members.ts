@@ -142,6 +142,7 @@ async function shareGroups(cluster: ClusterClient, nodeId: number, groupIds: str
     members: group.members.map((member) => ({
       ...memberOf(member, partitionsOf(member.assignment)),
       protocol: 'share',
+      subscription: { topics: member.subscribedTopicNames.sort(), regex: null },
     })),
   }));
 }

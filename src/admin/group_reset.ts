@@ -2,7 +2,7 @@ import { AdminError } from './admin_error.ts';
 import { agreedTopics } from './agreed_topics.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { agreedOffsets, currentOffsets, mayHideOffsets, type CommittedOffset } from './group_offsets.ts';
-import { checkGroupId, findGroup } from './groups.ts';
+import { checkCommits, checkGroupId, findGroup } from './groups.ts';
 import { groupPhrase } from './member_words.ts';
 import { findCuts, plannedEpochs } from './offset_epochs.ts';
 import { offsetsAt } from './offsets.ts';
@@ -19,6 +19,8 @@ export async function planReset(cluster: ClusterClient, request: ResetRequest): 
 
 async function planOnce(cluster: ClusterClient, { id, to, topics }: ResetRequest): Promise<ResetPlan> {
   const group = await findGroup(cluster, id);
+  checkCommits(group, 'reset');
+  if (to.kind === 'group') checkCommits(await findGroup(cluster, to.id, { needsMembers: false }), 'describe');
   const isRelative = to.kind === 'shift' || to.kind === 'group';
   const sourceId = to.kind === 'group' ? to.id : id;
   const { scope, isPartial } =

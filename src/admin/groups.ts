@@ -6,7 +6,7 @@ import type { ClusterClient } from './cluster_client.ts';
 import { atCoordinator, changeAtCoordinator, missingCoordinators } from './coordinators.ts';
 import { describeGroups, listGroupsAt, withoutMembers, type DescribedGroup } from './group_members.ts';
 import { wholePage } from './lists.ts';
-import { groupPhrase } from './member_words.ts';
+import { groupPhrase, typeOfConfig } from './member_words.ts';
 import type { Page } from './shapes/common.ts';
 import type { ListedGroup } from './shapes/groups.ts';
 import { optionalWarnings } from './silence.ts';
@@ -73,10 +73,10 @@ function typeWarnings({ id, type, protocolType }: ListedGroup, configs: readonly
   // A group that a reset has created gets its type from its first member.
   if (type === 'classic' && protocolType === '') return [];
   return configs
-    .filter((name) => /^(?:consumer|share|streams)\./.test(name) && !name.startsWith(`${type}.`))
+    .filter((name) => (typeOfConfig(name) ?? type) !== type)
     .map(
       (name) =>
-        `${name} is for the ${name.split('.')[0]} protocol, so it has no effect while group ${id} uses the ${type} one`,
+        `${name} is for the ${typeOfConfig(name)} protocol, so it has no effect while group ${id} uses the ${type} one`,
     );
 }
 
@@ -84,6 +84,15 @@ function typeWarnings({ id, type, protocolType }: ListedGroup, configs: readonly
 export async function checkGroupId(cluster: ClusterClient, id: string): Promise<void> {
   if (id !== '' || (await findGroup(cluster, id)) !== null) return;
   throw new AdminError('invalid', 'the name of a new group must not be empty');
+}
+
+/** Throws for a share group, which has no committed offsets. `verb` is that of `millrace share` which does the work. */
+export function checkCommits(group: ListedGroup | null, verb: string): void {
+  if (group?.type !== 'share') return;
+  throw new AdminError(
+    'invalid',
+    `group ${group.id} is a share group, which commits no offsets; use 'millrace share ${verb}'`,
+  );
 }
 
 /** Deletes a group that has no members, with its offsets. */

@@ -6,6 +6,12 @@ export function groupPhrase(id: string): string {
   return `group ${id === '' ? '""' : id}`;
 }
 
+/** Returns the type of the groups to which a config applies, or null if its name does not tell. */
+export function typeOfConfig(name: string): string | null {
+  if (/^(?:millrace\.share|errors\.deadletterqueue)\./.test(name)) return 'share';
+  return /^(consumer|share|streams)\./.exec(name)?.[1] ?? null;
+}
+
 /** Says how far the member is on its way to its target. One that stays `behind` may hold up those that are `waiting`. */
 export function progressOf(
   member: GroupMember,

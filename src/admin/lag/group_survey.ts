@@ -16,6 +16,7 @@ import { clientCodecs } from '../records/record_bytes.ts';
 import type { MissingNode, Page } from '../shapes/common.ts';
 import type { GroupDetail, ListedGroup, PartitionLag } from '../shapes/groups.ts';
 import type { TopicPartition } from '../shapes/topics.ts';
+import { fetchStartOffsets, startOffsets, type StartOffset } from '../shares/start_offsets.ts';
 import { ClientLeader } from './client_leader.ts';
 import { LagMeter, type CommittedGroup } from './lag_meter.ts';
 import type { LogEnds, NamedTopic } from './leader.ts';
@@ -32,6 +33,8 @@ interface Unmeasured {
   readonly group: DescribedGroup;
   readonly offsets: readonly CommittedOffset[];
   readonly rows: Map<string, PartitionLag>;
+  /** Only a share group has them. Its `offsets` repeat those that are known. */
+  readonly starts?: readonly StartOffset[];
 }
 
 /** Describes groups with their lag. It remembers the first unread records, so keep it, and make one call at a time. */
@@ -59,7 +62,8 @@ export class GroupSurvey {
     const groups: Unmeasured[] = [];
     for (const id of new Set(ids)) {
       const group = await existingGroup(this.#cluster, id, { needsMembers });
-      groups.push(unmeasured(group, await committedOffsets(this.#cluster, id)));
+      if (group.type === 'share') groups.push(unmeasuredShares(group, await startOffsets(this.#cluster, id)));
+      else groups.push(unmeasured(group, await committedOffsets(this.#cluster, id)));
     }
     return this.#measure(groups, []);
   }
@@ -76,14 +80,19 @@ export class GroupSurvey {
     const { missing } = await cluster.gather(byCoordinator.keys(), async (nodeId) => {
       for (const batch of batchesOf(byCoordinator.get(nodeId)!, ({ id }) => [id])) {
         const ids = batch.map(({ id }) => id);
-        const [{ groups, errors }, offsets] = await Promise.all([
+        const shareIds = batch.filter(({ type }) => type === 'share').map(({ id }) => id);
+        const [{ groups, errors }, offsets, starts] = await Promise.all([
           describeGroups(cluster, nodeId, ids),
           fetchOffsets(cluster, nodeId, ids),
+          fetchStartOffsets(cluster, nodeId, shareIds),
         ]);
         const withheld = batch.filter(({ id }) => errors.get(id)?.errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED);
         for (const group of [...groups, ...withheld.map(withoutMembers)]) {
           const ofGroup = offsets.get(group.id)!;
-          if (ofGroup instanceof AdminError) errors.set(group.id, ofGroup);
+          const ofShares = starts.get(group.id);
+          if (ofShares instanceof AdminError) errors.set(group.id, ofShares);
+          else if (ofShares !== undefined) found.push(unmeasuredShares(group, ofShares));
+          else if (ofGroup instanceof AdminError) errors.set(group.id, ofGroup);
           else found.push(unmeasured(group, ofGroup));
         }
         for (const { kind, message } of errors.values()) {
@@ -110,8 +119,13 @@ export class GroupSurvey {
     const topicIds = new Map(Array.from(this.#topicsById.values(), ({ name, id }) => [name, id]));
     const { cuts, missing: missingCuts } = await cutsOf(cluster, groups, { topics }, ends);
     const measured = await this.#meter.measure(groups.map((group) => committedGroupOf(group, topicIds, cuts)));
-    const missing = distinctNodes(missingEnds, missingCuts, ...leaders.map((leader) => leader.missing));
-    const details = groups.map(({ group, rows }, at) => {
+    const missing = distinctNodes(
+      missingEnds,
+      missingCuts,
+      groups.flatMap(missingStarts),
+      ...leaders.map((leader) => leader.missing),
+    );
+    const details = groups.map(({ group, rows, starts = [] }, at) => {
       for (const [name, row] of rows) {
         row.startOffset = ends.get(name)?.logStartOffset ?? null;
         row.endOffset = ends.get(name)?.highWatermark ?? null;
@@ -123,6 +137,7 @@ export class GroupSurvey {
           row.lagSeconds = seconds;
         }
       }
+      for (const start of starts) noteBacklog(rows.get(partitionName(start))!, start);
       const sorted = [...rows.values()].sort(comparePartitions);
       return { ...group, partitions: sorted, ...totalLag(sorted), missing };
     });
@@ -169,6 +184,29 @@ function unmeasured(group: DescribedGroup, commits: readonly CommittedOffset[]):
   return { group, offsets, rows };
 }
 
+/** The meter takes the start offsets for commits, and so finds the age of the oldest record that is not finished. */
+function unmeasuredShares(group: DescribedGroup, starts: readonly StartOffset[]): Unmeasured {
+  const commits = starts.flatMap(({ topic, partition, offset }) =>
+    offset === null ? [] : { topic, partition, committed: BigInt(offset), leaderEpoch: -1, trail: [] },
+  );
+  const { offsets, rows } = unmeasured(group, commits);
+  for (const { topic, partition, offset } of starts) {
+    if (offset === null) rows.set(partitionName({ topic, partition }), { topic, partition, ...UNKNOWN });
+  }
+  return { group, offsets, rows, starts };
+}
+
+function missingStarts({ group, starts = [] }: Unmeasured): MissingNode[] {
+  return starts.flatMap(({ error }) => (error === null ? [] : { nodeId: group.coordinator, why: error.message }));
+}
+
+/** A share group finishes records in any order, so only the broker can count the rest. It also counts deleted ones. */
+function noteBacklog(row: PartitionLag, { backlog }: StartOffset): void {
+  const stored = row.endOffset === null ? Infinity : row.endOffset - row.startOffset!;
+  row.lagRecords = backlog === null ? null : Math.min(backlog, stored);
+  if (row.lagRecords === 0) row.lagSeconds = 0;
+}
+
 /**
  * Notes who has each partition. The leader of a classic group can assign whatever it likes, so only some of the
  * partitions that the metadata lacks get a row. These may exist, and be hidden from the user.
@@ -176,15 +214,17 @@ function unmeasured(group: DescribedGroup, commits: readonly CommittedOffset[]):
 function addOwners({ group, rows }: Unmeasured, sizes: ReadonlyMap<string | null, number>): void {
   let unlisted = 0;
   for (const { id, assignment } of group.members) {
+    // The members of a share group read a partition together.
+    const memberId = group.type === 'share' ? null : id;
     for (const { topic, partitions } of assignment) {
       if (!isTopicName(topic)) continue;
       const size = sizes.get(topic) ?? 0;
       for (const partition of partitions) {
         const name = partitionName({ topic, partition });
         const row = rows.get(name);
-        if (row !== undefined) row.memberId = id;
+        if (row !== undefined) row.memberId = memberId;
         else if ((partition >= 0 && partition < size) || unlisted++ < UNLISTED_MAX) {
-          rows.set(name, { topic, partition, ...UNKNOWN, memberId: id });
+          rows.set(name, { topic, partition, ...UNKNOWN, memberId });
         }
       }
     }

@@ -40,7 +40,7 @@ const groupMember = v.object({
   protocol: v.nullable(v.string()),
   /** Null in a classic group. A static member that has stopped and keeps its place has -2. */
   epoch: figure,
-  /** Only consumer groups tell it. */
+  /** Only consumer and share groups tell it. */
   subscription: v.nullable(v.object({ topics: v.array(v.string()), regex: v.nullable(v.string()) })),
   /** In a streams group, the partitions that its active tasks read. */
   assignment: v.array(topicPartitions),
@@ -54,13 +54,17 @@ export type GroupMember = v.InferOutput<typeof groupMember>;
 const partitionLag = v.object({
   topic: v.string(),
   partition: v.number(),
-  /** Text, because a client may commit any 64-bit number. Null if the partition is assigned, but has no offset yet. */
+  /**
+   * Text, because a client may commit any 64-bit number. Null if the partition is assigned, but has no offset yet. For a share
+   * group, its start offset.
+   */
   committed: v.nullable(v.string()),
   startOffset: figure,
   endOffset: figure,
   lagRecords: figure,
   /** The age of the first unread record. */
   lagSeconds: figure,
+  /** Null in a share group, whose members read a partition together. */
   memberId: v.nullable(v.string()),
 });
 export type PartitionLag = v.InferOutput<typeof partitionLag>;

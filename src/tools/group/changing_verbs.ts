@@ -10,7 +10,7 @@ import {
   setOffsets,
 } from '../../admin/group_offsets.ts';
 import { partitionsOfChoices, planReset } from '../../admin/group_reset.ts';
-import { deleteGroup, existingGroup, stillInUse, groupWarnings } from '../../admin/groups.ts';
+import { checkCommits, deleteGroup, existingGroup, findGroup, stillInUse, groupWarnings } from '../../admin/groups.ts';
 import { groupPhrase } from '../../admin/member_words.ts';
 import { checkSameTopics, existingTopics, partitionName } from '../../admin/partitions.ts';
 import type { ResetPlan, ResetRequest } from '../../admin/shapes/groups.ts';
@@ -111,7 +111,7 @@ export function addDelete(noun: Command, context: CommandContext): void {
         if (members.length > 0) throw stillInUse(id);
         isPartial ||= await mayHideOffsets(cluster, id);
         if (type === 'share') {
-          effect += `Group ${visibleText(id)} is a share group, whose offsets this command cannot show.\n`;
+          effect += `Group ${visibleText(id)} is a share group. It forgets which records it has finished.\n`;
           continue;
         }
         const offsets = await committedOffsets(cluster, id);
@@ -141,7 +141,10 @@ export async function deleteChosenOffsets(
   const offsets = (await beforeChange(currentOffsets(cluster, id), needed))
     .filter((one) => chosen.has(partitionName(one)))
     .map(({ topic, partition, committed }) => ({ topic, partition, committed: String(committed) }));
-  if (offsets.length === 0) throw new AdminError('not-found', `${groupPhrase(id)} has no offsets in these partitions`);
+  if (offsets.length === 0) {
+    checkCommits(await findGroup(cluster, id, { needsMembers: false }), 'delete --topic');
+    throw new AdminError('not-found', `${groupPhrase(id)} has no offsets in these partitions`);
+  }
   const what = `${countText(offsets.length, 'offset')} of group ${id}`;
   const pending = await pendingWarnings(cluster, id, offsets);
   await session.confirm(`Delete ${what}?`, listing(offsets, OFFSET_COLUMNS, '') + pending.map(warningText).join(''));

@@ -19,6 +19,11 @@ export const LAG_COLUMNS: readonly Column<Pick<PartitionLag, 'lagRecords' | 'lag
   ['behind', ({ lagSeconds }) => behindText(lagSeconds), 'right'],
 ];
 
+export const BACKLOG_COLUMNS: typeof LAG_COLUMNS = [
+  ['backlog', ({ lagRecords }) => lagRecords, 'right'],
+  ['oldest', ({ lagSeconds }) => behindText(lagSeconds), 'right'],
+];
+
 export const PARTITION_COLUMNS: readonly Column<PartitionLag>[] = [
   ['topic', ({ topic }) => topic],
   ['partition', ({ partition }) => partition],
@@ -29,6 +34,7 @@ export const PARTITION_COLUMNS: readonly Column<PartitionLag>[] = [
 ];
 
 export function groupText(group: GroupDetail): string {
+  const isShare = group.type === 'share';
   const summary = details([
     ['group', group.id],
     ['state', group.state],
@@ -39,14 +45,12 @@ export function groupText(group: GroupDetail): string {
     ['target epoch', group.targetEpoch ?? undefined],
     ['coordinator', group.coordinator],
     ['members', areMembersWithheld(group) ? null : group.members.length],
-    ['lag', group.lagRecords],
-    ['behind', behindText(group.lagSeconds)],
+    [isShare ? 'backlog' : 'lag', group.lagRecords],
+    [isShare ? 'oldest' : 'behind', behindText(group.lagSeconds)],
   ]);
-  const partitions = listing(
-    group.partitions,
-    [...PARTITION_COLUMNS, ['member', ({ memberId }) => memberId]],
-    group.type === 'share' ? 'The offsets of a share group are not shown.' : NO_OFFSETS,
-  );
+  const partitions = isShare
+    ? listing(group.partitions, SHARE_COLUMNS, 'The group has no start offsets in topics that you may describe.')
+    : listing(group.partitions, [...PARTITION_COLUMNS, ['member', ({ memberId }) => memberId]], NO_OFFSETS);
   const members = group.members.length === 0 ? '' : membersText(group);
   const topology = listing(group.subtopologies, SUBTOPOLOGY_COLUMNS, '');
   return [summary, partitions, members, topology].filter((part) => part !== '').join('\n');
@@ -72,6 +76,13 @@ function behindText(seconds: number | null): string {
   return seconds === 0 ? '0 s' : durationText(seconds && seconds * 1000);
 }
 
+const SHARE_COLUMNS: readonly Column<PartitionLag>[] = [
+  ['topic', ({ topic }) => topic],
+  ['partition', ({ partition }) => partition],
+  ['start', ({ committed }) => committed, 'right'],
+  ['end', ({ endOffset }) => endOffset, 'right'],
+  ...BACKLOG_COLUMNS,
+];
 const MEMBER_COLUMNS: readonly Column<GroupMember>[] = [
   ['member', ({ id }) => id],
   ['instance', ({ instanceId }) => instanceId],
@@ -83,6 +94,7 @@ const COLUMNS_OF_TYPE: Readonly<Record<string, readonly Column<GroupMember>[]>> 
     ['protocol', ({ protocol }) => protocol],
     ['subscription', subscribedTo],
   ],
+  share: [['subscription', subscribedTo]],
   streams: [['endpoint', ({ streams }) => streams!.endpoint]],
 };
 const SUBTOPOLOGY_COLUMNS: readonly Column<Subtopology>[] = [

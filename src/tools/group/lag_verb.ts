@@ -99,8 +99,7 @@ function inTopic(group: GroupDetail, topic: string): GroupDetail {
 }
 
 /** Returns why the lag may be higher than it seems. A partition without records needs no offset. */
-function doubtsAbout({ id, type, partitions }: GroupDetail, isNamed: boolean, topic: string | undefined): string[] {
-  if (type === 'share') return [`the lag of group ${id} is not known, because it is a share group`];
+function doubtsAbout({ id, partitions }: GroupDetail, isNamed: boolean, topic: string | undefined): string[] {
   if (isNamed && partitions.length === 0) {
     const where = topic === undefined ? ' in topics that you may describe' : '';
     return [`the lag of group ${id} is not known, because it has no ${offsetsText(topic)}${where}`];
@@ -157,6 +156,9 @@ const HELP = `
 "lag" counts the offsets from the first unread record to the end, and "behind" is
 the age of that record. Finding it needs Read on the topic. Without that right, a
 transaction marker at the end counts as lag, and the age is not known.
+
+For a share group, "committed" is its start offset, and "lag" leaves out the later
+records that it has finished.
 
 Examples:
   millrace group lag --watch

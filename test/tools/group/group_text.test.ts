@@ -3,9 +3,12 @@ import { test } from 'node:test';
 import { withoutMembers } from '../../../src/admin/group_members.ts';
 import { groupText, membersText } from '../../../src/tools/group/group_text.ts';
 
-test('does not claim that a share group has no offsets', () => {
+test('does not speak of commits for a share group', () => {
   const group = withoutMembers({ id: 'g', state: 'Empty', type: 'share', protocolType: 'share', coordinator: 1 });
-  match(groupText({ ...group, partitions: [], missing: [], lagRecords: null, lagSeconds: null }), /are not shown/);
+  match(
+    groupText({ ...group, partitions: [], missing: [], lagRecords: null, lagSeconds: null }),
+    /has no start offsets/,
+  );
 });
 
 test('a group whose description was refused is not shown as one without members', () => {

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 
-import { areMembersWithheld, stateWarnings } from '../../../admin/member_words.ts';
+import { areMembersWithheld, stateWarnings, typeOfConfig } from '../../../admin/member_words.ts';
 import type { GroupConfigs, GroupDetail, PartitionLag, Subtopology } from '../../../admin/shapes/groups.ts';
 import type { LagTrend } from '../../../admin/shapes/live.ts';
 import { Change } from '../../parts/change.tsx';
@@ -22,12 +22,13 @@ import { ResetOffsets } from './reset.tsx';
 export function Group(): VNode {
   const { id = '' } = usePlace().parameters;
   const query = useQuery<GroupDetail>('/group', { id });
+  const isShare = query.data?.type === 'share';
   const actions = (
     <>
       <Pin kind="group" name={id} />
-      {query.data && <Opens dialog={<ResetOffsets id={id} />}>Reset offsets</Opens>}
+      {query.data && !isShare && <Opens dialog={<ResetOffsets id={id} />}>Reset offsets</Opens>}
       {query.data && (
-        <Opens look="danger" dialog={<DeleteGroup id={id} />}>
+        <Opens look="danger" dialog={<DeleteGroup id={id} isShare={isShare} />}>
           Delete group
         </Opens>
       )}
@@ -44,18 +45,18 @@ export function Group(): VNode {
                 State: <GroupState state={group.state} />,
                 Type: group.type,
                 Members: areMembersWithheld(group) ? UNKNOWN : count(group.members.length),
-                Lag: count(group.lagRecords),
-                'Time behind': seconds(group.lagSeconds),
+                [isShare ? 'Backlog' : 'Lag']: count(group.lagRecords),
+                [isShare ? 'Oldest record' : 'Time behind']: seconds(group.lagSeconds),
                 Coordinator: <BrokerLink id={group.coordinator} />,
                 Assignor: <Name of={group.assignor || UNKNOWN} />,
                 ...(group.epoch !== null && { Epoch: <Epoch {...group} /> }),
               }}
             />
-            <Trend id={id} />
+            {!isShare && <Trend id={id} />}
             <Tabs
               keep={{ id }}
               tabs={{
-                Offsets: <Offsets {...group} />,
+                Offsets: isShare ? <StartOffsets {...group} /> : <Offsets {...group} />,
                 Members: <Members {...group} />,
                 ...(group.subtopologies.length > 0 && { Topology: <Topology {...group} /> }),
                 ...(group.type !== 'classic' && { Settings: <GroupSettings {...group} /> }),
@@ -114,6 +115,24 @@ function Offsets({ id, partitions, members }: GroupDetail): VNode {
   return <LocalList label="offsets" rows={partitions} columns={columns} textOf={({ topic }) => topic} empty={empty} />;
 }
 
+const START_COLUMNS: Column<PartitionLag>[] = [
+  { title: 'Topic', wraps: true, sort: 'topic', cell: ({ topic }) => <TopicLink name={topic} /> },
+  figure('Partition', 'partition', digits),
+  { title: 'Start offset', isFigure: true, cell: ({ committed }) => committed ?? UNKNOWN },
+  figure('End offset', 'endOffset', digits),
+  figure('Backlog', 'lagRecords'),
+  figure('Oldest record', 'lagSeconds', seconds),
+];
+
+function StartOffsets({ partitions }: GroupDetail): VNode {
+  const empty = (
+    <Empty title="No start offsets to show">They appear when a member reads a topic that you may describe.</Empty>
+  );
+  return (
+    <LocalList label="offsets" rows={partitions} columns={START_COLUMNS} textOf={({ topic }) => topic} empty={empty} />
+  );
+}
+
 const topicLinks = (names: readonly string[]): VNode[] | string =>
   names.length === 0
     ? UNKNOWN
@@ -146,13 +165,13 @@ function GroupSettings({ id, type }: GroupDetail): VNode {
   return (
     <Loaded query={useQuery<GroupConfigs>('/group/configs', { id })}>
       {({ configs }) => (
-        <Settings noun="group" owner={id} entries={configs.filter(({ name }) => name.startsWith(`${type}.`))} />
+        <Settings noun="group" owner={id} entries={configs.filter(({ name }) => typeOfConfig(name) === type)} />
       )}
     </Loaded>
   );
 }
 
-function DeleteGroup({ id }: { id: string }): VNode {
+function DeleteGroup({ id, isShare }: { id: string; isShare: boolean }): VNode {
   return (
     <Change
       title={`Delete group ${id}`}
@@ -164,8 +183,9 @@ function DeleteGroup({ id }: { id: string }): VNode {
       next={linkTo('groups')}
     >
       <p>
-        This deletes its committed offsets for good, also in topics that you may not describe. Consumers that join it
-        later start where their <code>auto.offset.reset</code> says.
+        This deletes its {isShare ? 'progress' : 'committed offsets'} for good, also in topics that you may not
+        describe. Consumers that join it later start where {isShare ? 'its' : 'their'}{' '}
+        <code>{isShare && 'share.'}auto.offset.reset</code> says.
       </p>
     </Change>
   );

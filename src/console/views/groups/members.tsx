@@ -13,8 +13,10 @@ export function Members(group: GroupDetail): VNode {
     return <Empty title="The broker does not show the members">The {type} protocol is turned off.</Empty>;
   }
   const empty =
-    type === 'streams' ? (
-      <Empty title="No members">Start an instance of the application.</Empty>
+    type === 'streams' || type === 'share' ? (
+      <Empty title="No members">
+        {type === 'share' ? 'Start a share consumer with this group id.' : 'Start an instance of the application.'}
+      </Empty>
     ) : (
       <Empty title="No members">
         Start a consumer with this group id. This one reads on, and moves the group's offsets:
