@@ -78,6 +78,12 @@ export const SECTIONS: Readonly<Record<string, readonly CommandRow[]>> = {
       folder: 'group',
     },
     {
+      name: 'share',
+      usage: '',
+      summary: 'show share groups and their backlog, or move their start offsets',
+      folder: 'group',
+    },
+    {
       name: 'transaction',
       alias: 'txn',
       usage: '',

@@ -26,7 +26,7 @@ import { listing, type Column } from '../common/listing.ts';
 
 type Topics = NonNullable<ResetRequest['topics']>;
 
-interface ResetOptions extends ParsedClientOptions {
+export interface ResetOptions extends ParsedClientOptions {
   readonly toEarliest?: boolean;
   readonly toLatest?: boolean;
   readonly toTime?: number;
@@ -41,24 +41,9 @@ interface ResetOptions extends ParsedClientOptions {
 export function addReset(noun: Command, context: CommandContext): void {
   const verb = noun
     .command('reset <group>')
-    .description('move the offsets of a group without members, or create a group')
-    .option('--to-earliest', 'to the first record')
-    .option('--to-latest', 'to the end')
-    .option('--to-time <time>', 'to the first record at or after this time', single(moment))
-    .option('--to-offset <offset>', 'to this offset', single(wholeNumber(0, Number.MAX_SAFE_INTEGER)))
-    .option(
-      '--shift-by <offsets>',
-      'forward, or back if negative',
-      single(wholeNumber(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER)),
-    )
-    .option('--to-group <group>', 'to the offsets of another group', single(String))
-    .option(
-      '-t, --topic <topic>',
-      'a topic, or partitions as in orders:0,2; repeatable (default: all with offsets)',
-      topicChoice,
-    )
-    .option('--dry-run', 'only show the new offsets')
-    .addHelpText('after', RESET_HELP);
+    .description('move the offsets of a group without members, or create a group');
+  addTargetOptions(verb).option('--to-group <group>', 'to the offsets of another group', single(String));
+  addScopeOptions(verb).addHelpText('after', RESET_HELP);
   addClientOptions(addYesOption(verb)).action((id: string, options: ResetOptions) =>
     withCluster(options, context, async (cluster, session) => {
       const request = { id, to: targetOf(options), topics: options.topic };
@@ -78,6 +63,30 @@ export function addReset(noun: Command, context: CommandContext): void {
       return { text: `${options.yes ? text : ''}Set ${visibleText(what)}.\n`, facts: plan };
     }),
   );
+}
+
+/** Adds the targets that a reset has for every type of group. */
+export function addTargetOptions(verb: Command): Command {
+  return verb
+    .option('--to-earliest', 'to the first record')
+    .option('--to-latest', 'to the end')
+    .option('--to-time <time>', 'to the first record at or after this time', single(moment))
+    .option('--to-offset <offset>', 'to this offset', single(wholeNumber(0, Number.MAX_SAFE_INTEGER)))
+    .option(
+      '--shift-by <offsets>',
+      'forward, or back if negative',
+      single(wholeNumber(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER)),
+    );
+}
+
+export function addScopeOptions(verb: Command): Command {
+  return verb
+    .option(
+      '-t, --topic <topic>',
+      'a topic, or partitions as in orders:0,2; repeatable (default: all with offsets)',
+      topicChoice,
+    )
+    .option('--dry-run', 'only show the new offsets');
 }
 
 export function addAlter(noun: Command, context: CommandContext): void {
@@ -161,7 +170,14 @@ function topicChoice(text: string, before: Topics = []): Topics {
   ];
 }
 
-function targetOf({ toEarliest, toLatest, toTime, toOffset, shiftBy, toGroup }: ResetOptions): ResetRequest['to'] {
+export function targetsOf({
+  toEarliest,
+  toLatest,
+  toTime,
+  toOffset,
+  shiftBy,
+  toGroup,
+}: ResetOptions): ResetRequest['to'][] {
   const targets: ResetRequest['to'][] = [];
   if (toEarliest) targets.push({ kind: 'earliest' });
   if (toLatest) targets.push({ kind: 'latest' });
@@ -169,6 +185,11 @@ function targetOf({ toEarliest, toLatest, toTime, toOffset, shiftBy, toGroup }: 
   if (toOffset !== undefined) targets.push({ kind: 'offset', offset: toOffset });
   if (shiftBy !== undefined) targets.push({ kind: 'shift', by: shiftBy });
   if (toGroup !== undefined) targets.push({ kind: 'group', id: toGroup });
+  return targets;
+}
+
+function targetOf(options: ResetOptions): ResetRequest['to'] {
+  const targets = targetsOf(options);
   if (targets.length === 1) return targets[0]!;
   throw new AdminError(
     'invalid',
@@ -178,7 +199,7 @@ function targetOf({ toEarliest, toLatest, toTime, toOffset, shiftBy, toGroup }: 
 
 type Planned = ResetPlan['offsets'][number];
 
-function effectText({ committed, offset, note }: Planned): string {
+export function effectText({ committed, offset, note }: Planned): string {
   const distance = committed === null ? null : BigInt(offset) - BigInt(committed);
   let move = distance === null ? 'had no offset' : 'unchanged';
   if (distance) move = distance < 0n ? `${-distance} back` : `${distance} forward`;
