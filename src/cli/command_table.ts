@@ -80,7 +80,7 @@ export const SECTIONS: Readonly<Record<string, readonly CommandRow[]>> = {
     {
       name: 'share',
       usage: '',
-      summary: 'show share groups and their backlog, or move their start offsets',
+      summary: 'show or reset share groups, or send their dead letters back',
       folder: 'group',
     },
     {

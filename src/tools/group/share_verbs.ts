@@ -81,7 +81,7 @@ export function addShareDelete(noun: Command, context: CommandContext): void {
     .option(
       '-t, --topic <topic>',
       'delete only the progress in this topic; repeatable',
-      (name: string, before: string[] = []) => [...before, name],
+      (name: string, before: string[] | undefined) => [...(before ?? []), name],
     );
   addClientOptions(addYesOption(verb)).action((named: string[], options: ParsedClientOptions & { topic?: string[] }) =>
     withCluster(options, context, async (cluster, session) => {

@@ -1,0 +1,140 @@
+import { ErrorCode } from '../../protocol/errors.ts';
+import { AdminError } from '../admin_error.ts';
+import { topicsAtAnyBroker } from '../agreed_topics.ts';
+import type { ClusterClient } from '../cluster_client.ts';
+import { offsetsAt } from '../offsets.ts';
+import { partitionName } from '../partitions.ts';
+import { OutgoingRecord } from '../records/outgoing_batch.ts';
+import { Producer } from '../records/producer.ts';
+import { heldWarning } from '../records/read_ranges.ts';
+import { RecordReader } from '../records/record_reader.ts';
+import type { TopicPartition } from '../shapes/topics.ts';
+import { contentOf, type Content, type DeadLetter } from './dead_letter.ts';
+
+/** What has become of some letters. */
+export interface Resent {
+  /** The records that were read from their topics. */
+  originals: number;
+  /** The records that were taken from their letters. */
+  copies: number;
+  /** The letters whose record an earlier letter has named. */
+  repeats: number;
+  /** `partition` and `offset` are those of the letter. */
+  readonly skipped: { readonly partition: number; readonly offset: number; readonly why: string }[];
+}
+
+/** Appends the records of dead letters to their partitions again, with the present time. */
+export class Resender implements Disposable {
+  readonly #cluster: ClusterClient;
+  readonly #producers = new Map<string, Producer>();
+  /** The records of recent letters. A broker can write a letter twice. */
+  readonly #seen = new Set<string>();
+
+  constructor(cluster: ClusterClient) {
+    this.#cluster = cluster;
+  }
+
+  /** Resolves when all records are acknowledged. If it rejects, some may have been sent. */
+  async resend(letters: readonly DeadLetter[]): Promise<Resent> {
+    const resent: Resent = { originals: 0, copies: 0, repeats: 0, skipped: [] };
+    if (this.#seen.size > SEEN_MAX) this.#seen.clear();
+    const fresh: DeadLetter[] = [];
+    for (const letter of letters) {
+      const name = letter.source && `${partitionName(letter.source)}@${letter.source.offset}`;
+      if (name === null) skip(resent, letter, 'its headers name no record');
+      else if (this.#seen.has(name)) resent.repeats++;
+      else {
+        this.#seen.add(name);
+        fresh.push(letter);
+      }
+    }
+    for (const ofPartition of Map.groupBy(fresh, ({ source }) => partitionName(source!)).values()) {
+      await this.#resendTo(ofPartition[0]!.source!, ofPartition, resent);
+    }
+    for (const producer of this.#producers.values()) await producer.flush();
+    return resent;
+  }
+
+  [Symbol.dispose](): void {
+    for (const producer of this.#producers.values()) producer[Symbol.dispose]();
+  }
+
+  async #resendTo({ topic, partition }: TopicPartition, letters: DeadLetter[], resent: Resent): Promise<void> {
+    const place = { topic, partition };
+    const { errorCode, partitions } = (await topicsAtAnyBroker(this.#cluster, [topic]))[0]!;
+    const isGone = errorCode === ErrorCode.NONE ? partition >= partitions.length : errorCode === NO_TOPIC;
+    if (isGone) {
+      for (const letter of letters) skip(resent, letter, `partition ${partitionName(place)} does not exist`);
+      return;
+    }
+    if (!this.#producers.has(topic)) this.#producers.set(topic, await Producer.open(this.#cluster, topic));
+    const waiting = new Map(letters.map((letter) => [letter.source!.offset, letter]));
+    for await (const [offset, original] of recordsAt(this.#cluster, place, [...waiting.keys()])) {
+      const { copy } = waiting.get(offset)!;
+      // The topic was replaced or its log was cut, and another record has the offset now.
+      if (copy !== null && !(areEqual(copy.key, original.key) && areEqual(copy.value, original.value))) continue;
+      waiting.delete(offset);
+      await this.#append(place, original);
+      resent.originals++;
+    }
+    for (const [offset, letter] of waiting) {
+      if (letter.copy === null) {
+        skip(resent, letter, `offset ${offset} of ${partitionName(place)} is gone, and the letter has no copy`);
+        continue;
+      }
+      await this.#append(place, letter.copy);
+      resent.copies++;
+    }
+  }
+
+  async #append({ topic, partition }: TopicPartition, { key, value, headers }: Content): Promise<void> {
+    const record = new OutgoingRecord();
+    record.partition = partition;
+    record.key.set(key);
+    record.value.set(value);
+    record.setHeaders(headers);
+    const producer = this.#producers.get(topic)!;
+    producer.append(record);
+    if (producer.isFull) await producer.send();
+  }
+}
+
+/** Yields those of the committed records at these offsets that the log still has. */
+async function* recordsAt(
+  cluster: ClusterClient,
+  place: TopicPartition,
+  offsets: readonly number[],
+): AsyncGenerator<[number, Content]> {
+  const offsetAt = async (point: 'earliest' | 'latest' | 'stable'): Promise<number> =>
+    (await offsetsAt(cluster, [place], point))[0]!;
+  const [start, end] = [await offsetAt('earliest'), await offsetAt('latest')];
+  const lastFirst = offsets.filter((offset) => offset >= start && offset < end).sort((one, other) => other - one);
+  if (lastFirst.length === 0) return;
+  const range = { ...place, offset: lastFirst.at(-1)!, endOffset: lastFirst[0]! + 1, lastEpoch: -1 };
+  await cluster.retrying(async () => {
+    if ((await offsetAt('stable')) < range.endOffset) throw new AdminError('unavailable', heldWarning([place]));
+  });
+  using reader = new RecordReader(cluster, [range], { fetchBytes: FETCH_BYTES });
+  for await (const records of reader) {
+    while (records.next()) {
+      while ((lastFirst.at(-1) ?? Infinity) < records.offset) lastFirst.pop();
+      if (lastFirst.at(-1) === records.offset) yield [lastFirst.pop()!, contentOf(records)];
+      // After a jump, the epoch of the last record would look like that of a log that was cut.
+      [range.offset, range.lastEpoch] = [lastFirst.at(-1) ?? range.endOffset, -1];
+    }
+  }
+}
+
+function skip({ skipped }: Resent, { partition, offset }: DeadLetter, why: string): void {
+  skipped.push({ partition, offset, why });
+}
+
+function areEqual(one: Uint8Array | null, other: Uint8Array | null): boolean {
+  if (one === null || other === null) return one === other;
+  return one.length === other.length && one.every((byte, at) => byte === other[at]);
+}
+
+const NO_TOPIC: number = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+const SEEN_MAX = 100_000;
+/** Failed records can lie far apart, and then most of each response is not needed. */
+const FETCH_BYTES = 512 * 1024;

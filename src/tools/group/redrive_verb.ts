@@ -1,0 +1,95 @@
+import type { Command } from 'commander';
+import { AdminError, orFailure } from '../../admin/admin_error.ts';
+import type { ClusterClient } from '../../admin/cluster_client.ts';
+import { planRedrive, redrive, type RedrivePlan } from '../../admin/shares/redrive.ts';
+import { countText } from '../../base/figures.ts';
+import { single } from '../common/argument_parsers.ts';
+import { addClientOptions, type ParsedClientOptions } from '../common/client_arguments.ts';
+import { addYesOption, withCluster, type Report, type Session } from '../common/cluster_command.ts';
+import { warningText } from '../common/command_result.ts';
+import type { CommandContext } from '../common/entry.ts';
+import { listing, type Column } from '../common/listing.ts';
+
+interface RedriveOptions extends ParsedClientOptions {
+  readonly from?: string;
+  readonly dryRun?: boolean;
+}
+
+export function addRedrive(noun: Command, context: CommandContext): void {
+  const verb = noun
+    .command('redrive <group>')
+    .description('send the dead letters of a share group back to their topics')
+    .option('--from <topic>', "the topic with the letters (default: the group's dead-letter topic)", single(String))
+    .option('--dry-run', 'only count the letters')
+    .addHelpText('after', HELP);
+  addClientOptions(addYesOption(verb)).action((id: string, options: RedriveOptions) =>
+    withCluster(options, context, async (cluster, session) => {
+      const plan = await planRedrive(cluster, id, options.from);
+      const warnings = [...plan.warnings];
+      if (plan.unreadable > 0) {
+        warnings.push(`this skips ${countText(plan.unreadable, 'record')} of ${plan.topic} without a letter's headers`);
+      }
+      const text = listing(plan.targets, COLUMNS, `Topic ${plan.topic} has no new letters of group ${id}.`);
+      if (options.dryRun) return { text, facts: plan, warnings, note: 'Nothing was changed.\n' };
+      const count = plan.targets.reduce((sum, { letters }) => sum + letters, plan.unreadable);
+      if (count === 0) return { text, facts: { id, topic: plan.topic, ...NOTHING } };
+      for (const warning of warnings) session.output.complain(warningText(warning));
+      await session.confirm(`Send back ${countText(count, 'letter')} from ${plan.topic}?`, text);
+      return sendBack(cluster, session, plan);
+    }),
+  );
+}
+
+async function sendBack(cluster: ClusterClient, { output }: Session, plan: RedrivePlan): Promise<Report> {
+  const totals = { ...NOTHING };
+  const run = async (): Promise<void> => {
+    for await (const { originals, copies, repeats, skipped } of redrive(cluster, plan)) {
+      totals.originals += originals;
+      totals.copies += copies;
+      totals.repeats += repeats;
+      totals.skipped += skipped.length;
+      for (const { partition, offset, why } of skipped) {
+        output.complain(warningText(`skipped the letter at offset ${offset} of ${plan.topic}-${partition}: ${why}`));
+      }
+    }
+  };
+  const failure = await orFailure(run());
+  const sent = countText(totals.originals + totals.copies, 'record');
+  if (failure instanceof AdminError) {
+    const state = `the saved progress covers ${sent} of this run, and the next run goes on from there`;
+    throw new AdminError(failure.kind, `${failure.message}; ${state}`, failure.errorCode);
+  }
+  const copies = totals.copies === 0 ? '' : `, ${totals.copies} of them from the letters' copies, without headers`;
+  const repeats = totals.repeats === 0 ? '' : ` Left out ${countText(totals.repeats, 'repeated letter')}.`;
+  const skipped = totals.skipped === 0 ? '' : ` Skipped ${countText(totals.skipped, 'letter')}.`;
+  return {
+    text: `Sent back ${sent}${copies}.${repeats}${skipped}\n`,
+    facts: { id: plan.id, topic: plan.topic, ...totals },
+    exitCode: totals.skipped === 0 ? 0 : 1,
+  };
+}
+
+const NOTHING = { originals: 0, copies: 0, repeats: 0, skipped: 0 };
+const COLUMNS: readonly Column<RedrivePlan['targets'][number]>[] = [
+  ['topic', ({ topic }) => topic],
+  ['letters', ({ letters }) => letters],
+];
+
+const HELP = `
+The command counts the letters and asks. Then it appends each record to its partition
+again, so every group on that topic gets it. It takes the original record, or else
+the letter's copy of the key and value. If both are missing, it reports and skips the
+letter, and exits with 1. A letter names only an offset. So if the topic was created
+again since, an empty letter sends whichever record has that offset now.
+
+The letters stay. The consumer group millrace-redrive.GROUP remembers how far they
+were sent back, until its offsets expire after offsets.retention.minutes. Move it with
+"millrace group reset" to repeat or pass letters. After a failure, up to 1,000 records
+can be sent twice. Do not run two redrives of one group at the same time.
+
+It needs Read on that consumer group and on the letters, Read and Write on the topics
+of the records, and Describe and DescribeConfigs on the share group.
+
+Examples:
+  millrace share redrive workers --dry-run
+  millrace share redrive workers --from dlq.old --yes`;
