@@ -11,6 +11,7 @@ import { launchKafkaTool, linesOf } from './kafka_tools.ts';
 import { MixedCluster } from './mixed_cluster.ts';
 import { testCommands } from './mixed_commands.ts';
 import { testGroups } from './mixed_groups.ts';
+import { testQueues } from './mixed_queues.ts';
 import { shareSettings, testShares } from './mixed_shares.ts';
 import { ABSENT, testTransactions, transactionSettings } from './mixed_transactions.ts';
 import { skipKafkaTools } from './runtimes.ts';
@@ -146,6 +147,7 @@ for (const kind of ['millrace', 'kafka'] as const) {
 
     if (kind === 'millrace') describe('moving groups', () => testGroups(() => cluster, { millrace: 2, kafka: 3 }));
     if (kind === 'millrace') describe('share groups', () => testShares(() => cluster, { millrace: 2, kafka: 3 }));
+    if (kind === 'millrace') describe('moving queues', () => testQueues(() => cluster, { millrace: 2, kafka: 3 }));
     if (kind === 'kafka') describe('transactions', () => testTransactions(() => cluster, { millrace: 2, kafka: 3 }));
     if (kind === 'kafka') describe('the commands of Millrace', () => testCommands(() => cluster));
   });

@@ -39,6 +39,7 @@ if ! command -v go >/dev/null; then
 elif (cd "$(dirname "$0")/foreign/franz_go" && go build -o "$clients/franz_go" .) &&
   (cd "$(dirname "$0")/groups/go" && go build -o "$clients/go_groups" .) &&
   (cd "$(dirname "$0")/logins/go" && go build -o "$clients/go_logins" .) &&
+  (cd "$(dirname "$0")/shares/go" && go build -o "$clients/go_workers" .) &&
   (cd "$(dirname "$0")/transactions/go" && go build -o "$clients/go_copiers" .); then
   echo 'franz-go, sarama, kafka-go: built'
 else
