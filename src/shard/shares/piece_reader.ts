@@ -37,6 +37,8 @@ export class PieceReader {
     const located = (status: ReadStatus): void =>
       status === 'found' ? this.#readFrom(start, wish, done) : done(status === 'later' ? 'changed' : status);
     if (!memory.table.snapshot(wish.slot, this.#row)) return done('changed');
+    // The high watermark of a new leader can be behind a record that was delivered. That record is not gone.
+    if (wish.offset >= this.#row.highWatermark && wish.offset < this.#row.logEndOffset) return done('changed');
     const status = reader.locate(this.#row, wish.offset, wish.hint, start);
     if (status === 'later') reader.locateLater(this.#row, wish.offset, start, (late) => later(() => located(late)));
     else located(status);
