@@ -42,6 +42,7 @@ import { requestGivenBackTwice } from './request_given_back_twice.ts';
 import { sessionEpochIgnored } from './session_epoch_ignored.ts';
 import { throttleForgotten } from './throttle_forgotten.ts';
 import { movedBeforeAnswered } from './moved_before_answered.ts';
+import { queueBugs } from '../queues/planted_bugs.ts';
 import { securityBugs } from '../security/planted_bugs.ts';
 import { stallBugs } from '../stalls/planted_bugs.ts';
 import { transactionBugs } from '../transactions/planted_bugs.ts';
@@ -82,6 +83,7 @@ export const allPlantedBugs: readonly PlantedBug[] = [
   ...truncationBugs,
   ...groupBugs,
   ...assignmentBugs,
+  ...queueBugs,
   ...retentionBugs,
   ...compactionBugs,
   ...electionBugs,

@@ -17,6 +17,7 @@ import { metadataSuite } from './metadata.ts';
 import { nodeSuite, powerSuite, unsyncedPowerSuite } from './node.ts';
 import { operationsSuite } from '../operations/suite.ts';
 import { producersSuite } from './producers.ts';
+import { queuesSuite } from '../queues/suite.ts';
 import { quorumSuite } from './quorum.ts';
 import { ringsSuite } from './rings.ts';
 import { securitySuite } from '../security/suite.ts';
@@ -35,6 +36,7 @@ export const allSuites: readonly Suite[] = [
   metadataSuite,
   groupsSuite,
   assignmentSuite,
+  queuesSuite,
   joiningSuite,
   formingSuite,
   consensusSuite,
