@@ -2,9 +2,11 @@
 import { deepEqual, equal } from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import { apiTable } from '../../src/api/table.ts';
 import { ApiKey } from '../../src/protocol/api_keys.ts';
 import { messagesOf } from '../api/made_up_requests.ts';
+import { samplesOf } from '../metrics/samples.ts';
 import {
   failuresOf,
   Queue,
@@ -14,12 +16,20 @@ import {
   type Verdict,
 } from '../shard/shares/wire_queue.ts';
 import { BrokerProcess, skipOnKafka } from './broker_process.ts';
-import { hangLimitMs } from './hang_limit.ts';
+import { eventLimitMs, hangLimitMs } from './hang_limit.ts';
+import { freePort } from './kafka_process.ts';
 import { askOnce } from './patient_requests.ts';
 import { WireClient } from './wire_client.ts';
 
 const options = { timeout: hangLimitMs, skip: skipOnKafka };
-const overrides = { ...QUEUE_SETTINGS, 'group.share.max.size': 3, 'group.share.max.share.sessions': 20 };
+const httpAddress = `127.0.0.1:${await freePort()}`;
+const overrides = {
+  ...QUEUE_SETTINGS,
+  'group.share.max.size': 3,
+  'group.share.max.share.sessions': 20,
+  'millrace.http.listener': httpAddress,
+  'millrace.http.lag.interval.ms': 100,
+};
 const resources = new AsyncDisposableStack();
 let broker: BrokerProcess;
 
@@ -36,6 +46,33 @@ const node: QueueNode = {
 
 before(async () => void (broker = resources.use(await BrokerProcess.start({ overrides, shards: 2 }))));
 after(() => resources.disposeAsync());
+
+test('the metrics count the backlog, the records in each state, and deliveries', options, async () => {
+  const queue = await Queue.create(node, 'counted', { 'errors.deadletterqueue.topic.name': 'dlq.absent' });
+  await queue.produce(30);
+  const consumer = await queue.join();
+  deepEqual(await consumer.fetch(undefined, 10), ['0-9 #1']);
+  await consumer.acknowledge([1, 2, 'release'], [3, 6, 'accept'], [7, 7, 'reject']);
+  deepEqual(await consumer.fetch(undefined, 2), ['1-2 #2']);
+  await queue.configure({ 'millrace.share.backoff.ms': '3600000' });
+  await consumer.acknowledge([8, 9, 'release']);
+  const expected = {
+    'millrace_sharegroup_backlog{group="counted",topic="counted",partition="0"}': 26,
+    'millrace_sharegroup_records_in_flight{group="counted"}': 3,
+    'millrace_sharegroup_records_waiting{group="counted"}': 2,
+    'millrace_sharegroup_dead_letters_pending{group="counted"}': 1,
+    millrace_share_deliveries_total: 12,
+    millrace_share_redeliveries_total: 2,
+  };
+  for (const untilMs = performance.now() + eventLimitMs; ; await sleep(25)) {
+    const samples = samplesOf(await (await fetch(`http://${httpAddress}/metrics`)).text());
+    const found = Object.fromEntries(Object.keys(expected).map((name) => [name, samples.get(name)]));
+    if (isDeepStrictEqual(found, expected) || performance.now() > untilMs) {
+      await consumer.leave();
+      return deepEqual(found, expected);
+    }
+  }
+});
 
 test('wrong acknowledgements are rejected, and change nothing', options, async () => {
   const queue = await Queue.create(node, 'wrong');

@@ -67,7 +67,8 @@ export function sortBatches(
 function unplacedBetween({ spans }: Ledger, afterOffset: number, endOffset: number): OffsetRange[] {
   if (afterOffset + 1 >= endOffset) return [];
   return spans.all
-    .filter(({ firstOffset }) => firstOffset > afterOffset && firstOffset < endOffset)
+    .slice(spans.indexOf(afterOffset + 1), spans.indexOf(endOffset - 1) + 1)
+    .filter(({ firstOffset }) => firstOffset > afterOffset)
     .filter((span) => span.state === DeliveryState.available && span.isStored && span.untilMs === 0 && !span.batch)
     .map(({ firstOffset, lastOffset }) => ({ firstOffset, lastOffset: Math.min(lastOffset, endOffset - 1) }));
 }

@@ -6,7 +6,7 @@ import {
   type OffsetRange,
   type StateBatch,
 } from '../../protocol/share_partition.ts';
-import { isComplete, sizeOfSpan, Spans, type BatchPlace, type Holder, type Span } from './spans.ts';
+import { isComplete, Spans, type BatchPlace, type Holder, type Span } from './spans.ts';
 
 /** The settings of a group that decide what becomes of its records. */
 export interface DeliveryRules {
@@ -63,7 +63,7 @@ export class Ledger {
     }
   }
 
-  get spans(): Pick<Spans, 'all' | 'counts' | 'startOffset' | 'endOffset'> {
+  get spans(): Pick<Spans, 'all' | 'counts' | 'startOffset' | 'endOffset' | 'indexOf'> {
     return this.#spans;
   }
 
@@ -179,12 +179,9 @@ export class Ledger {
     this.#releaseAll((span) => isHeldIn(span, session), nowMs);
   }
 
-  /** Ends the locks and waits whose time has come, and returns the number of records whose lock has ended. */
-  expire(nowMs: number): number {
-    const expired = this.#releaseAll(
-      ({ state, untilMs }) => state === DeliveryState.acquired && untilMs <= nowMs,
-      nowMs,
-    );
+  /** Ends the locks and waits whose time has come. */
+  expire(nowMs: number): void {
+    this.#releaseAll(({ state, untilMs }) => state === DeliveryState.acquired && untilMs <= nowMs, nowMs);
     let nextMs = Infinity;
     this.#changeAll((span) => {
       if (span.untilMs <= nowMs) span.untilMs = 0;
@@ -192,7 +189,6 @@ export class Ledger {
     });
     // This looks at every span, so it must not run for each of them.
     this.#nextMs = Math.max(nextMs, nowMs + EXPIRY_MS_MIN + this.#spans.all.length / SPANS_A_MS);
-    return expired;
   }
 
   get hasChanges(): boolean {
@@ -249,14 +245,11 @@ export class Ledger {
     });
   }
 
-  #releaseAll(isChosen: (span: Readonly<Span>) => boolean, nowMs: number): number {
-    let records = 0;
+  #releaseAll(isChosen: (span: Readonly<Span>) => boolean, nowMs: number): void {
     // The spans are copied, because a change can join them with their neighbours.
     for (const span of this.#spans.all.filter(isChosen).map((one) => ({ ...one }))) {
       this.#settle(span.firstOffset, span.lastOffset, (one) => this.#release(one, nowMs));
-      records += sizeOfSpan(span);
     }
-    return records;
   }
 
   #release(span: Span, nowMs: number): void {

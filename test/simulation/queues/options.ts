@@ -1,7 +1,7 @@
 import type { ShareSettings } from '../../../src/config/group_settings.ts';
 import type { SeededRandom } from '../random.ts';
 
-export const LETTER_TOPIC = 'dlq.orders';
+const LETTER_TOPIC = 'dlq.orders';
 
 /** The chances of the faults that strike single calls. */
 export const NO_FAULTS = { state: 0, letter: 0, read: 0, consumer: 0 };

@@ -5,7 +5,7 @@ import { DeliveryState } from '../../../src/protocol/share_partition.ts';
 import { LetterPost } from '../../../src/shard/shares/letter_post.ts';
 import { LookAhead } from '../../../src/shard/shares/look_ahead.ts';
 import { SharePartitions } from '../../../src/shard/shares/share_partitions.ts';
-import { StateClient } from '../../../src/shard/shares/state_client.ts';
+import { StateClient, type StateOutcome } from '../../../src/shard/shares/state_client.ts';
 import { StoredLedger } from '../../../src/shard/shares/stored_ledger.ts';
 import { bugIn, replaceMethod, type PlantedBug } from '../planted/planted_bug.ts';
 import { SourceLog } from './source_log.ts';
@@ -18,7 +18,7 @@ type ArgumentsOf<Method> = Method extends (...values: infer Values) => unknown ?
 function changeArguments<Owner extends object, Name extends keyof Owner>(
   owner: Owner,
   name: Name,
-  change: (this: Owner, ...values: ArgumentsOf<Owner[Name]>) => readonly unknown[],
+  change: (this: Owner, ...values: ArgumentsOf<Owner[Name]>) => unknown[],
 ): () => void {
   return replaceMethod(
     owner,
@@ -38,7 +38,7 @@ export const queueBugs: readonly PlantedBug[] = [
     changeArguments(StateClient.prototype, 'write', (key, fields, done) => [
       key,
       fields,
-      (outcome) => done({ ...outcome, errorCode: ErrorCode.NONE }),
+      (outcome: StateOutcome) => done({ ...outcome, errorCode: ErrorCode.NONE }),
     ]),
   ),
   bug('share-leader-unfenced', 16, 'the share coordinator takes writes of a former leader', /confirmed record/, () =>
@@ -77,7 +77,7 @@ export const queueBugs: readonly PlantedBug[] = [
       sender,
       letters,
       settings,
-      (outcome) => posted(typeof outcome === 'string' ? letters.length : outcome),
+      (outcome: number | string) => posted(typeof outcome === 'string' ? letters.length : outcome),
     ]),
   ),
   bug('one-delivery-more', 0, 'a record is delivered once more than the limit allows', /exceeds the limit/, () =>
