@@ -61,7 +61,10 @@ suite('the __consumer_offsets that Apache Kafka wrote', () => {
   test('has the same groups and offsets here', () => {
     const machines = coordinators();
     equal(machines.length, 2);
-    deepEqual(machines.flatMap((groups) => groups.list()).toSorted(), expectedGroups.map(({ groupId }) => groupId).toSorted());
+    deepEqual(
+      machines.flatMap((groups) => groups.list()).toSorted(),
+      expectedGroups.map(({ groupId }) => groupId).toSorted(),
+    );
     for (const { groupId, type, state, offsets } of expectedGroups) {
       const groups = machines.find((machine) => machine.list().includes(groupId))!;
       ok(groups.list({ typesFilter: [type], statesFilter: [state] }).includes(groupId), groupId);
