@@ -29,7 +29,8 @@ Measures this broker and, for comparison, the machine's own limit: a bare Node p
 What to measure
   (no option)              every row, in about half an hour; writes a table, and a JSON file and an HTML page to bench/results/
   --only PATTERN           only rows whose name matches this regular expression
-  --full                   also every combination of batch size, partitions, connections, acks and compression; takes hours
+  --full                   also the row queues, and every combination of batch size, partitions, connections, acks and
+                           compression; takes hours
   --seconds N (2)          length of each run
   --repetitions N (3)      runs of each row
   --difference PERCENT (5) smallest difference you care about; if noise could hide it, the result is "inconclusive"

@@ -419,15 +419,6 @@ const stateRows: readonly StateRow[] = [
   },
   {
     kind: 'state',
-    name: 'queues',
-    title:
-      'a share group of 1, 16 or 200 consumers accepts records of 100 B from one partition, by batch or one by one',
-    state: 'queues',
-    count: 200,
-    repetitions: 1,
-  },
-  {
-    kind: 'state',
     name: 'secured',
     title: 'produce and fetch over TLS with SCRAM and 10 000 ACLs, and latency beside new connections',
     state: 'secured',
@@ -492,6 +483,15 @@ const stateRows: readonly StateRow[] = [
   },
 ];
 
+const queuesRow: StateRow = {
+  kind: 'state',
+  name: 'queues',
+  title: 'a share group of 1, 16 or 200 consumers accepts records of 100 B from one partition, by batch or one by one',
+  state: 'queues',
+  count: 200,
+  repetitions: 1,
+};
+
 export const benchRows: readonly BenchRow[] = [...loadRows, ...stateRows];
 
 /** Rows of `--quick`: small and large requests, produce and fetch. */
@@ -499,7 +499,7 @@ export const quickRows: readonly LoadRow[] = [single200, produce16, fetch16, pro
 
 /** Returns the usual rows and every combination of their parameters. */
 export function fullRows(): readonly BenchRow[] {
-  const rows: BenchRow[] = [...benchRows];
+  const rows: BenchRow[] = [...benchRows, queuesRow];
   const shapes = [
     ['200B', single],
     ['16KiB', kib16],

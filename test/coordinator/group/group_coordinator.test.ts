@@ -72,6 +72,8 @@ suite('the __consumer_offsets that Apache Kafka wrote', () => {
         groups.lines.filter(({ level }) => level !== 'info'),
         [],
       );
+      // The progress of a share group is in another topic.
+      if (type === 'Share') continue;
       const found = machines.map((groups) => groups.fetched(false, groupId)!);
       const expected = Object.entries(offsets).map(([partition, { offset }]) => [partition, offset]);
       deepEqual(Object.assign({}, ...found), Object.fromEntries(expected));

@@ -100,7 +100,7 @@ test('a silent shard leaves out its groups and the sums, and its late page does 
   await setImmediate();
   first.answer('late', true);
   second.answer('b', true);
-  deepEqual(await partial, { groups: [groupOf('b')], totals: null });
+  deepEqual(await partial, { groups: [groupOf('b')], shares: [], totals: null });
 
   const whole = own.survey();
   first.answer('moved', true);
