@@ -76,18 +76,19 @@ export function testQueues(cluster: () => MixedCluster, ids: Readonly<Record<Kin
     if (role === 'group coordinator' && kind === 'kafka') await wakeKafkaCoordinator(ask);
   }
 
-  function checked(records: readonly Delivery[]): readonly Delivery[] {
+  /** A client may still have a copy of an accepted record from a former leader, but it cannot accept that again. */
+  function noteAccepted(records: readonly Delivery[]): void {
     for (const { offset, value } of records) {
       ok(!accepted.has(offset), `the accepted record ${offset} has returned`);
       equal(value, `job ${offset}`);
+      accepted.add(offset);
     }
-    return records;
   }
 
   /** Accepts the records that a consumer holds, and returns whether that was confirmed. */
   async function accept(consumer: Worker, records: readonly Delivery[]): Promise<boolean> {
     if ((await consumer.tryToAcknowledge(() => 'accept')).length > 0) return false;
-    for (const { offset } of records) accepted.add(offset);
+    noteAccepted(records);
     return true;
   }
 
@@ -100,8 +101,13 @@ export function testQueues(cluster: () => MixedCluster, ids: Readonly<Record<Kin
 
   async function finishAll(): Promise<void> {
     for (const untilMs = performance.now() + eventLimitMs; accepted.size < end;) {
-      for (const consumer of [holder, worker]) await accept(consumer, checked(await consumer.poll()));
-      ok(performance.now() < untilMs, `skipped: ${range(0, end).filter((offset) => !accepted.has(offset))}`);
+      for (const consumer of [holder, worker]) await accept(consumer, await consumer.poll());
+      ok(
+        performance.now() < untilMs,
+        `skipped: ${range(0, end)
+          .filter((offset) => !accepted.has(offset))
+          .join()}`,
+      );
     }
   }
 
@@ -127,11 +133,12 @@ export function testQueues(cluster: () => MixedCluster, ids: Readonly<Record<Kin
   for (const [step, [role, kind]] of MOVES.entries()) {
     test(`move ${step + 1}: the ${role} goes to ${kind}`, limited, async () => {
       await produce(12);
-      const held = checked(await holder.take());
+      const held = await holder.take();
       // Held, accepted and released records lie side by side, so the stored state needs several batches.
-      const [first, released, last] = checked(await worker.take());
+      const taken = await worker.take();
+      const released = taken[1];
       await worker.acknowledge((record) => (record === released ? 'release' : 'accept'));
-      for (const record of [first, last]) if (record !== undefined) accepted.add(record.offset);
+      noteAccepted(taken.filter((record) => record !== released));
       await move(role, kind);
       const isConfirmed = await accept(holder, held);
       if (role !== 'leader') ok(isConfirmed, 'the locks are lost');

@@ -79,6 +79,17 @@ describe('share groups', { skip: skipKafkaTools }, () => {
         deepEqual(await worker.work(1), deliveries([30], 1));
       });
 
+      test('a consumer that closes releases its records', limited, async () => {
+        const queue = await createQueue(`${client}-closed`);
+        await produce(queue.topic, jobs(0, 2));
+        {
+          await using first = await workers.open(queue);
+          deepEqual(await first.take(), deliveries([0, 1], 1));
+        }
+        await using second = await workers.open(queue);
+        deepEqual(await second.work(2), deliveries([0, 1], 2));
+      });
+
       test('read_committed passes aborted records, and waits for an open transaction', limited, async () => {
         const queue = await createQueue(`${client}-committed`, 'share.isolation.level=read_committed');
         const [aborted, committed] = [`${client}-aborted`, `${client}-committed`];
@@ -161,8 +172,8 @@ describe('share groups', { skip: skipKafkaTools }, () => {
       await produce('tools', jobs(10, 14));
       await using worker = await java.open({ bootstrap, group: 'tools', topic: 'tools' });
       await worker.take();
-      await worker.acknowledge(({ offset }) => (offset === 11 ? 'release' : 'accept'));
-      deepEqual(await progress(), '11 1');
+      await worker.acknowledge(({ offset }) => (offset === 10 ? 'release' : 'accept'));
+      deepEqual(await progress(), '10 1');
       match(await groups('--list'), /^tools$/m);
       match(await groups('--list', '--state', 'stable'), /^tools +Stable/m);
       match(await tools.run('kafka-groups', '--list', '--share'), /^tools +Share +share/m);
@@ -175,13 +186,13 @@ describe('share groups', { skip: skipKafkaTools }, () => {
       match(await refused('--reset-offsets', ...group, ...topic, '--to-earliest', '--execute'), /not empty/i);
       match(await refused('--delete-offsets', ...group, ...topic), /not empty|has members/i);
       match(await refused('--delete', ...group), /not empty/i);
-      deepEqual(await progress(), '11 1');
+      deepEqual(await progress(), '10 1');
     });
 
     test('kafka-share-groups resets offsets, deletes them, and deletes the group', limited, async () => {
       const reset = (...given: readonly string[]) => groups('--reset-offsets', ...group, ...given);
       match(await reset(...topic, '--to-latest', '--dry-run'), /^tools +tools +0 +14/m);
-      deepEqual(await progress(), '11 1');
+      deepEqual(await progress(), '10 1');
       await reset('--all-topics', '--to-latest', '--execute');
       deepEqual(await progress(), '14 0');
       await reset(...topic, '--to-datetime', '2020-01-01T00:00:00.000', '--execute');

@@ -32,7 +32,7 @@ public class JavaWorkers {
             List<Object> results = new ArrayList<>();
             switch (order.get("command").asText()) {
                 case "open" -> open(id, order);
-                case "poll" -> poll(id, results);
+                case "poll" -> poll(id, order.get("waitMs").asLong(), results);
                 case "acknowledge" -> acknowledge(id, order.get("types"), results);
                 case "close" -> CONSUMERS.remove(id).close();
                 case "produce" -> produce(order);
@@ -58,9 +58,9 @@ public class JavaWorkers {
         CONSUMERS.put(id, consumer);
     }
 
-    private static void poll(int id, List<Object> results) {
+    private static void poll(int id, long waitMs, List<Object> results) {
         List<ConsumerRecord<String, String>> held = new ArrayList<>();
-        for (var record : CONSUMERS.get(id).poll(Duration.ofMillis(100))) {
+        for (var record : CONSUMERS.get(id).poll(Duration.ofMillis(waitMs))) {
             held.add(record);
             results.add(Map.of("offset", record.offset(), "delivery", record.deliveryCount().get(), "value", record.value()));
         }

@@ -25,7 +25,7 @@ for line in sys.stdin:
         )
         consumers[worker].subscribe([order["topic"]])
     elif command == "poll":
-        held[worker] = list(consumers[worker].poll(0.1))
+        held[worker] = list(consumers[worker].poll(order["waitMs"] / 1000))
         for record in held[worker]:
             if record.error():
                 sys.exit(str(record.error()))

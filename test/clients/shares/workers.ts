@@ -89,13 +89,13 @@ export class Worker implements AsyncDisposable {
   }
 
   /** Polls once. The records of the last poll must be acknowledged. */
-  async poll(): Promise<readonly Delivery[]> {
-    return (this.#held = (await this.#order({ command: 'poll' })) as Delivery[]);
+  async poll(waitMs = 100): Promise<readonly Delivery[]> {
+    return (this.#held = (await this.#order({ command: 'poll', waitMs })) as Delivery[]);
   }
 
-  /** Polls until records come. */
+  /** Polls until records come. The polls are long, because one that begins as records arrive makes Java fetch more. */
   async take(): Promise<readonly Delivery[]> {
-    for (const untilMs = performance.now() + eventLimitMs; (await this.poll()).length === 0;) {
+    for (const untilMs = performance.now() + eventLimitMs; (await this.poll(eventLimitMs / 4)).length === 0;) {
       ok(performance.now() < untilMs, 'no record came');
     }
     return this.#held;

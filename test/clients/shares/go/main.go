@@ -22,6 +22,7 @@ type order struct {
 	Topic      string
 	RecordsMax int32
 	IsStrict   bool
+	WaitMs     int
 	Types      []string
 }
 
@@ -56,7 +57,7 @@ func main() {
 		case "open":
 			workers[given.ID] = open(given)
 		case "poll":
-			results = append(results, workers[given.ID].poll()...)
+			results = append(results, workers[given.ID].poll(given.WaitMs)...)
 		case "acknowledge":
 			results = append(results, workers[given.ID].acknowledge(given.Types)...)
 		case "close":
@@ -91,8 +92,8 @@ func open(given order) *worker {
 	return opened
 }
 
-func (worker *worker) poll() (results []any) {
-	limit, cancel := context.WithTimeout(context.Background(), 100*time.Millisecond)
+func (worker *worker) poll(waitMs int) (results []any) {
+	limit, cancel := context.WithTimeout(context.Background(), time.Duration(waitMs)*time.Millisecond)
 	defer cancel()
 	fetches := worker.client.PollFetches(limit)
 	fetches.EachError(func(_ string, _ int32, err error) {
