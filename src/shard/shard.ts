@@ -465,7 +465,10 @@ export class Shard implements ChannelHandler {
       get isMovingConnections() {
         return moves.isUnderWay;
       },
-      stopReading: () => connections.stopReading(),
+      stopReading: () => {
+        this.#requests.handlers.shares.nodeStops();
+        connections.stopReading();
+      },
       drain: (isLate) => {
         this.#requests.answerParked();
         this.#requests.handlers.shares.stopWaiting();

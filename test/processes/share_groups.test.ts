@@ -15,7 +15,7 @@ import {
   type QueueNode,
   type Verdict,
 } from '../shard/shares/wire_queue.ts';
-import { BrokerProcess, skipOnKafka } from './broker_process.ts';
+import { BrokerProcess, skipOnKafka, temporaryDirectory } from './broker_process.ts';
 import { eventLimitMs, hangLimitMs } from './hang_limit.ts';
 import { freePort } from './kafka_process.ts';
 import { askOnce } from './patient_requests.ts';
@@ -259,4 +259,23 @@ test('confirmed acknowledgements survive a kill', options, async () => {
   await consumer.acknowledge([2, 3, 'accept'], [6, 7, 'release', 'accept'], [10, 10, 'accept']);
   deepEqual(await queue.progress(), { startOffset: 6, lag: 1 });
   await broker.stop();
+});
+
+test('a stop of the node does not use up the last delivery of a record', options, async () => {
+  const dataDirectory = temporaryDirectory();
+  const start = async (): Promise<void> => {
+    broker = resources.use(await BrokerProcess.start({ dataDirectory, overrides: QUEUE_SETTINGS, shards: 2 }));
+  };
+  await start();
+  const queue = await Queue.create(node, 'stopped', { 'share.delivery.count.limit': 2 });
+  await queue.produce(2);
+  const consumer = await queue.join();
+  deepEqual(await consumer.fetch(), ['0-1 #1']);
+  await consumer.acknowledge([0, 1, 'release']);
+  deepEqual(await consumer.fetch(), ['0-1 #2']);
+  await broker.stop();
+  await start();
+  broker.removeLater(dataDirectory);
+  await queue.produce(1);
+  deepEqual(await (await queue.join()).fetch(undefined, 2), ['0-1 #2']);
 });

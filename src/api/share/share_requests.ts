@@ -17,6 +17,7 @@ import { ShareSessions, type ShareSession } from './share_sessions.ts';
 export class ShareRequests {
   readonly #sessions = new ShareSessions();
   readonly #fetches = new Map<RequestOrigin, ShareFetching>();
+  #isStopping = false;
 
   fetch(body: ShareFetchRequest, request: Request, host: ApiHost): void {
     const { origin } = request;
@@ -65,7 +66,12 @@ export class ShareRequests {
   /** Releases the records of a closed connection. Call it after its requests were abandoned. */
   connectionClosed(origin: RequestOrigin, host: ApiHost): void {
     this.stopWaiting(origin);
-    this.#sessions.endAllOf(origin, host);
+    if (!this.#isStopping) this.#sessions.endAllOf(origin, host);
+  }
+
+  /** From now on, a closed connection releases nothing. That would count as a failed delivery, and could be a record's last. */
+  nodeStops(): void {
+    this.#isStopping = true;
   }
 
   executor(): Executor {

@@ -43,6 +43,6 @@ test('groups of every type and state are counted, and each has its type', () => 
       ...['classic', 'consumer', 'share', 'streams'].map((type) => `millrace_groups_by_type{type="${type}"}`),
       'millrace_consumergroup_state{consumergroup="g",state="NotReady",type="streams"}',
     ].map((name) => samples.get(name)),
-    [2, 4, 6, 0, 10, 2, 1],
+    [2, 4, 6, 0, 10, 0, 2, 1],
   );
 });
