@@ -14,6 +14,8 @@ const MODES = [
   { title: 'by batch', records: 500, batchBytes: 16_384, backlog: 2_000_000 },
   { title: 'record by record', records: 1, batchBytes: 1024, backlog: 10_000 },
 ];
+/** A consumer waits for each of its fetches, so more would make the runs of a lone one long. */
+const FETCHES_A_CONSUMER_MAX = 2000;
 const OWN_WARM_UP_SECONDS = 15;
 const RUNS = 3;
 
@@ -42,7 +44,8 @@ async function run({ address, pid }: RunningBroker, load: Load): Promise<StateFi
   try {
     const { id } = await until(address, name, ({ ready }) => ready === 1);
     await queue.open(address, { name, id }, load.consumers);
-    await queue.fill(buildBatch({ recordBytes: RECORD_BYTES, batchBytes: load.batchBytes }, Date.now()), load.backlog);
+    const backlog = Math.min(load.backlog, FETCHES_A_CONSUMER_MAX * load.records * load.consumers);
+    await queue.fill(buildBatch({ recordBytes: RECORD_BYTES, batchBytes: load.batchBytes }, Date.now()), backlog);
     const latencies = new LogLinearHistogram();
     let records = 0;
     const cpu = await cpuOf([pid], async () => void (records = await queue.drain(load.records, latencies)));
