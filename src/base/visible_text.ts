@@ -17,7 +17,8 @@ export function visibleText(text: string): string {
 
 /** Quotes a name that begins or ends with a space. In a table, it would look like the name without that space. */
 export function quotedIfPadded(name: string): string {
-  return name === name.trim() ? name : `"${name}"`;
+  const shown = visibleText(name);
+  return shown === shown.trim() ? name : `"${name}"`;
 }
 
 /** Escapes the control characters that JSON allows in its strings, but on which a terminal may act. */
