@@ -8,12 +8,13 @@ import { withShareStateTopic } from './share/state_topic.ts';
  *
  * Sets the start offsets of a share group without members, and forgets its acknowledgements and delivery counts in those
  * partitions. Creates the group if there is none. After an error for a topic, some of its partitions may have changed.
+ * FENCED_STATE_EPOCH comes from a share coordinator that holds a state of a later epoch than the group's.
  *
  *     served by  the group's coordinator
  *     bound      the frame, millrace.groups.bytes.max
  *     errors     COORDINATOR_LOAD_IN_PROGRESS COORDINATOR_NOT_AVAILABLE NOT_COORDINATOR INVALID_GROUP_ID GROUP_ID_NOT_FOUND
  *                NON_EMPTY_GROUP UNKNOWN_TOPIC_OR_PARTITION INVALID_REQUEST GROUP_MAX_SIZE_REACHED UNSUPPORTED_VERSION
- *                GROUP_AUTHORIZATION_FAILED TOPIC_AUTHORIZATION_FAILED
+ *                FENCED_STATE_EPOCH GROUP_AUTHORIZATION_FAILED TOPIC_AUTHORIZATION_FAILED
  */
 export const alterShareGroupOffsetsHandler = withShareStateTopic(
   offsetChangeHandler(Call.AlterShareGroupOffsets, Operation.Read, ({ partitions }) => ({
