@@ -9,7 +9,6 @@ const tests = join(import.meta.dirname, '..');
 
 /** The steps of the recorded conversation to which Millrace responds differently. */
 const DIFFERENCES = {
-  1: 'Not all APIs are served yet.',
   18: 'An unknown user gets a challenge too, so that nobody learns which users exist.',
 };
 
