@@ -1,3 +1,4 @@
+import type { StallKind } from '../base/stalls.ts';
 import { ApiKey } from '../protocol/api_keys.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import { DESCRIBE_STALLS } from '../protocol/schema/millrace/20009_describe_stalls.ts';
@@ -130,11 +131,16 @@ async function coordinatorWarnings(
     }
     const response = await orFailure(cluster.ask(nodeId, DESCRIBE_STALLS, { ofAllNodes: false }));
     if (response instanceof AdminError) continue;
-    for (const cause of new Set(response.stalls.map(({ message }) => message))) {
-      if (cause.includes(`max.message.bytes of ${log}`)) warnings.push(`on broker ${nodeId}, ${cause}`);
-    }
+    const causes = new Set(response.stalls.filter(isOfLargeTransaction).map(({ message }) => message));
+    for (const cause of causes) warnings.push(`on broker ${nodeId}, ${cause}`);
   }
   return warnings;
+}
+
+function isOfLargeTransaction({ kind, message }: { readonly kind: string; readonly message: string }): boolean {
+  // An older Millrace tells no kinds, but its messages no longer change.
+  if (kind === '') return message.includes('max.message.bytes of __transaction_state');
+  return kind === ('transaction-too-large' satisfies StallKind);
 }
 
 function quorumProblem({ kind, errorCode, message }: AdminError): string {

@@ -1,8 +1,15 @@
 /** Values from outside, such as names and addresses. They are never part of a message. */
 export type StallFields = Readonly<Record<string, string | number | boolean | null>>;
 
+/**
+ * What a program picks stalls by, so that messages can be reworded. DescribeStalls carries these words to other versions,
+ * so never rename one. Add a kind when a program needs it.
+ */
+export type StallKind = 'transaction-too-large' | 'other';
+
 /** Something that keeps a partition, a group, a transaction, a replica or a node from making progress. */
 export interface Stall {
+  readonly kind: StallKind;
   /** What waits, why, and what to do about it. */
   readonly message: string;
   readonly fields: StallFields;
@@ -40,14 +47,16 @@ export class Stalls {
   }
 
   /** Says that `key` waits. New fields replace the old ones silently. A new message is a new cause, and is logged too. */
-  report(key: string, message: string, fields: StallFields = {}): void {
+  report(key: string, message: string, fields: StallFields = {}, kind: StallKind = 'other'): void {
     if (this.#isClosed) return;
     const entry = this.#entries.get(key);
     if (entry === undefined) {
-      this.#entries.set(key, { message, fields, sinceMs: this.#clock.monotonicMs(), endMs: Infinity, logged: [] });
+      const sinceMs = this.#clock.monotonicMs();
+      this.#entries.set(key, { kind, message, fields, sinceMs, endMs: Infinity, logged: [] });
       this.#timer ??= this.#clock.schedule(STALL_PATIENCE_MS, () => this.#logDue());
       return;
     }
+    entry.kind = kind;
     entry.message = message;
     entry.fields = fields;
     if (entry.logged.length > 0) this.#logOnce(entry);
@@ -59,7 +68,7 @@ export class Stalls {
     const nowMs = this.#clock.monotonicMs();
     const former = this.#entries.get(key);
     const sinceMs = former !== undefined && nowMs < former.endMs ? former.sinceMs : (beganMs ?? nowMs);
-    this.#entries.set(key, { message, fields, sinceMs, endMs: nowMs + quietMs, logged: [message] });
+    this.#entries.set(key, { kind: 'other', message, fields, sinceMs, endMs: nowMs + quietMs, logged: [message] });
   }
 
   /** Lists a stall that only a refused client reveals, and logs its start. It ends after `quietMs` without a refusal. */
@@ -111,6 +120,7 @@ interface StallTimes {
 }
 
 interface Entry {
+  kind: StallKind;
   message: string;
   fields: StallFields;
   readonly sinceMs: number;

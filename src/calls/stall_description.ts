@@ -11,8 +11,9 @@ export function stallsExecutor(stalls: Stalls, nodeId: number, nowMs: () => numb
 
 /** Describes the lasting stalls of one thread. */
 export function describeStalls({ lasting }: Stalls, nodeId: number, nowMs: number): DescribeStallsResponse {
-  const stalls = lasting.slice(0, STALLS_MAX).map(({ message, fields, sinceMs }) => ({
+  const stalls = lasting.slice(0, STALLS_MAX).map(({ kind, message, fields, sinceMs }) => ({
     nodeId,
+    kind,
     message: message.slice(0, TEXT_LENGTH_MAX),
     fields: Object.entries(fields).map(([name, value]) => ({ name, value: String(value).slice(0, TEXT_LENGTH_MAX) })),
     durationMs: Math.floor(nowMs - sinceMs),

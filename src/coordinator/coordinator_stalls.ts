@@ -1,6 +1,7 @@
 import type { Deadline, Deadlines } from '../base/deadlines.ts';
 import { PartitionTally } from '../base/partition_tally.ts';
 import type { StallFields, Stalls } from '../base/stalls.ts';
+import { TRANSACTIONS_TOPIC } from '../metadata/topic_image.ts';
 import type { Clock } from '../port/clock.ts';
 
 /** What a partition cannot do. It has at most one cause for each subject. */
@@ -44,7 +45,7 @@ export class CoordinatorStalls {
       present.delete(subject);
       stall.end.close();
       this.#causes.get(stall.message)!.delete(partition);
-      this.#publish(stall.message);
+      this.#publish(subject, stall.message);
     };
     const report = (subject: StallSubject, message: string, fields: StallFields, endMs: number): void => {
       if (isClosed) return;
@@ -55,7 +56,7 @@ export class CoordinatorStalls {
       present.get(subject)!.end.set(endMs);
       const partitions = this.#causes.get(message) ?? new Map<number, StallFields>();
       this.#causes.set(message, partitions.set(partition, fields));
-      this.#publish(message);
+      this.#publish(subject, message);
     };
     return {
       report: (subject, message, fields = {}) => report(subject, message, fields, Infinity),
@@ -70,14 +71,15 @@ export class CoordinatorStalls {
   }
 
   /** The details in the report are those of the first partition that it names. */
-  #publish(message: string): void {
+  #publish(subject: StallSubject, message: string): void {
     const partitions = this.#causes.get(message)!;
     const key = `coordinator: ${message}`;
     const [details] = partitions.values();
     if (details === undefined) return this.#stalls.clear(key);
     const tally = new PartitionTally();
     for (const partition of partitions.keys()) tally.add(this.#topic, partition);
-    this.#stalls.report(key, message, { ...tally.fields, ...details });
+    const kind = subject === 'size' && this.#topic === TRANSACTIONS_TOPIC ? 'transaction-too-large' : 'other';
+    this.#stalls.report(key, message, { ...tally.fields, ...details }, kind);
   }
 }
 

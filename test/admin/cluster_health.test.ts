@@ -139,12 +139,12 @@ test('a list of topics does not count an offline partition as under-replicated',
 });
 
 test('a leader of __transaction_state that serves no transactions, or cannot store them, gets a warning', async () => {
-  const healthWith = (name: string, servesTransactions: boolean, causes: string[] = []) => {
+  const healthWith = (name: string, servesTransactions: boolean, stalls: { kind: string; message: string }[] = []) => {
     const partitions = [{ partitionIndex: 0, leaderId: 1, replicaNodes: [1], isrNodes: [1], offlineReplicas: [] }];
     const metadata = () => Promise.resolve({ topics: [{ name, errorCode: 0, partitions }] });
     const topics = [{ partitions: [{ errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER }] }];
     const results = [{ logDir: '/a', errorCode: 0, topics: [] }];
-    const own = { ailments: [], stalls: causes.map((message) => ({ message })) };
+    const own = { ailments: [], stalls };
     const ask = () =>
       Promise.resolve({ errorCode: 0, brokers: [{ brokerId: 1 }], results, resources: [], topics, ...own });
     const versionsOf = () => Promise.resolve({ highest: () => 0, lists: () => servesTransactions });
@@ -161,6 +161,13 @@ test('a leader of __transaction_state that serves no transactions, or cannot sto
   deepEqual(newer.warnings, []);
   deepEqual((await healthWith('t', false)).warnings, []);
   const cause = 'a transaction cannot end: raise max.message.bytes of __transaction_state again';
-  const limited = await healthWith('__transaction_state', true, [cause, 'a consumer is slow', cause]);
+  const withoutKinds = [cause, 'a consumer is slow', cause].map((message) => ({ kind: '', message }));
+  const limited = await healthWith('__transaction_state', true, withoutKinds);
   deepEqual([limited.warnings, limited.problems], [[`on broker 1, ${cause}`], newer.problems]);
+  const reworded = await healthWith('__transaction_state', true, [
+    { kind: 'transaction-too-large', message: 'it is too large' },
+    { kind: 'other', message: cause },
+    { kind: 'of-a-newer-version', message: cause },
+  ]);
+  deepEqual(reworded.warnings, ['on broker 1, it is too large']);
 });

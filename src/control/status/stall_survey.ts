@@ -89,6 +89,7 @@ export class StallSurvey {
     const nowMs = ports.clock.monotonicMs();
     return {
       nodeId: config.nodeId,
+      kind: 'other',
       message:
         'a shard does not respond, so its clients and partitions wait; check the disks and the load of the machine',
       fields: [{ name: 'shard', value: String(shard) }],

@@ -46,7 +46,7 @@ test('a survey has the stalls of control and of each shard, names a shard that h
     nodes: () => [],
     condition: () => ({ nodeId: 7, ailment: '', metadataEnd: 1, appliedEnd: 1, doubtsMetadata: false }),
   });
-  ofControl.report('a', 'control waits', { partitions: 3 });
+  ofControl.report('a', 'control waits', { partitions: 3 }, 'transaction-too-large');
   for (let index = 0; index < 102; index++) ofShard.report(`b${index}`, 'the shard waits');
   world.runFor(6000);
 
@@ -67,6 +67,10 @@ test('a survey has the stalls of control and of each shard, names a shard that h
   for (const { stalls, omitted, silentNodes } of responses) {
     assert.deepEqual([stalls.length, omitted, silentNodes], [102, 2, []]);
     assert.deepEqual(stalls[0]!.fields, [{ name: 'partitions', value: '3' }]);
+    assert.deepEqual(
+      [stalls[0]!.kind, stalls[1]!.kind, stalls[101]!.kind],
+      ['transaction-too-large', 'other', 'other'],
+    );
     assert.equal(stalls[1]!.message, 'the shard waits');
     assert.match(stalls[101]!.message, /a shard does not respond/);
     assert.deepEqual(stalls[101]!.fields, [{ name: 'shard', value: '2' }]);
@@ -101,5 +105,5 @@ test('a node that runs at the address of a lost one does not answer for it', ({ 
     (reader) => responses.push(codecOf(describeStallsResponse).decode(reader!, 0)!),
   );
   world.runFor(3000);
-  assert.deepEqual([responses[0]!.stalls, responses[0]!.silentNodes], [[stall], [1]]);
+  assert.deepEqual([responses[0]!.stalls, responses[0]!.silentNodes], [[{ ...stall, kind: '' }], [1]]);
 });

@@ -97,7 +97,7 @@ test('a transaction that fills a batch takes no more partitions, and can still e
   let count = 0;
   while (machine.add(producer, wide(1, count), { version: 3 }).error === 'NONE') count++;
   assert.equal(machine.add(producer, wide(1, count)).error, 'UNKNOWN_SERVER_ERROR');
-  assert.match(machine.stalled, /would not fit into one record.*payments/);
+  assert.match(machine.stalled, /transaction-too-large: .*would not fit into one record.*payments/);
   assert.equal(machine.describe().topics[0]!.partitions.length, count);
   machine.level = 2;
   assert.equal(machine.end(producer, 'commit').error, 'NONE');
@@ -109,7 +109,7 @@ test('a producer is told to try again while the topic allows no batch of its siz
   const { batchBytesMax } = machine.log;
   machine.log.batchBytesMax = 70;
   assert.equal(machine.init(null).error, 'COORDINATOR_NOT_AVAILABLE');
-  assert.match(machine.stalled, /raise max\.message\.bytes of __transaction_state.*payments/);
+  assert.match(machine.stalled, /transaction-too-large: .*raise max\.message\.bytes of __transaction_state.*payments/);
   machine.log.batchBytesMax = batchBytesMax;
   assert.equal(machine.init(null).error, 'NONE');
 });
@@ -120,7 +120,7 @@ test('beyond the budget, new ids and then new partitions are refused, but transa
   // Each partition counts with the memory that its marker will take.
   assert.equal(machine.add(producer, wide(400)).error, 'NONE');
   assert.equal(machine.init(null, { id: 'new' }).error, 'COORDINATOR_NOT_AVAILABLE');
-  assert.match(machine.stalled, /millrace.transactions.bytes.max/);
+  assert.match(machine.stalled, /^other: .*millrace.transactions.bytes.max/);
   assert.equal(machine.add(producer, wide(500)).error, 'NONE');
   machine.failOver();
   assert.equal(machine.add(producer, wide(501)).error, 'COORDINATOR_NOT_AVAILABLE');

@@ -101,7 +101,7 @@ export class TransactionMachine {
       ...shared,
       kinds: [kind],
       stalls: {
-        report: (key, message, fields) => this.stalls.set(key, `${message} ${JSON.stringify(fields)}`),
+        report: (key, message, fields, kind) => this.stalls.set(key, `${kind}: ${message} ${JSON.stringify(fields)}`),
         clear: (key) => this.stalls.delete(key),
       },
       loading: this.log.tools,

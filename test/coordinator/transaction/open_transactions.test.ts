@@ -89,7 +89,7 @@ test('an abort that no longer fits into a batch is reported, and written when it
   machine.begin();
   machine.log.batchBytesMax = 100;
   machine.pass(TIMEOUT_MS + 1_000);
-  assert.match(machine.stalled, /cannot end because its record no longer fits/);
+  assert.match(machine.stalled, /transaction-too-large: .*cannot end because its record no longer fits/);
   machine.log.batchBytesMax = 1_000;
   machine.pass(1_000);
   assert.equal(machine.state(), 'CompleteAbort 100/1');

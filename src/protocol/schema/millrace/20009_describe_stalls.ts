@@ -25,6 +25,8 @@ export const describeStallsResponse = message('DescribeStallsResponse', {
       message: string(),
       fields: array({ name: string(), value: string() }),
       durationMs: int64(),
+      /** A `StallKind`, perhaps of a newer version. Empty if an older Millrace has reported or passed on the stall. */
+      kind: string({ tag: 0 }),
     }),
     /** Number of further stalls, which are only in the logs. */
     omitted: int32(),
@@ -43,6 +45,10 @@ export const describeStallsResponse = message('DescribeStallsResponse', {
 });
 type Response = Decoded<typeof describeStallsResponse>;
 export type NodeCondition = Pick<Response, 'nodeId' | 'ailment' | 'metadataEnd' | 'appliedEnd' | 'doubtsMetadata'>;
-export type DescribeStallsResponse = Omit<Response, keyof NodeCondition>;
+type Stall = Response['stalls'][number];
+/** Code that only shows stalls needs no kinds. */
+export type DescribeStallsResponse = Omit<Response, keyof NodeCondition | 'stalls'> & {
+  readonly stalls: readonly (Omit<Stall, 'kind'> & Partial<Pick<Stall, 'kind'>>)[];
+};
 
 export const DESCRIBE_STALLS = { request: describeStallsRequest, response: describeStallsResponse };
