@@ -54,11 +54,38 @@ export class SeededMap<Key extends number | bigint, Value> {
   }
 }
 
+/** A set of numbers that a client chooses. All that is said of `SeededMap` holds for it too. */
+export class SeededSet<Key extends number | bigint> {
+  readonly #map = new SeededMap<Key, Key>();
+
+  constructor(keys: Iterable<Key> = []) {
+    for (const key of keys) this.add(key);
+  }
+
+  get size(): number {
+    return this.#map.size;
+  }
+
+  has(key: Key): boolean {
+    return this.#map.has(key);
+  }
+
+  add(key: Key): void {
+    this.#map.set(key, key);
+  }
+
+  delete(key: Key): boolean {
+    return this.#map.delete(key);
+  }
+
+  [Symbol.iterator](): Iterator<Key> {
+    return this.#map.values();
+  }
+}
+
 /** Returns each of the numbers once, in their order. Unlike a `Set`, it takes linear time whoever has chosen them. */
 export function distinctNumbers(numbers: readonly number[]): number[] {
-  const seen = new SeededMap<number, number>();
-  for (const number of numbers) seen.set(number, number);
-  return [...seen.values()];
+  return [...new SeededSet(numbers)];
 }
 
 // oxlint-disable-next-line no-restricted-properties -- it only chooses buckets, so no result and no order depends on it

@@ -1,4 +1,4 @@
-import { distinctNumbers, SeededMap } from '../base/seeded_map.ts';
+import { distinctNumbers, SeededSet } from '../base/seeded_map.ts';
 import { hasOnlineDirectory, isActive, UNASSIGNED_DIRECTORY, type BrokerImage } from '../metadata/cluster_image.ts';
 import type { MetadataRecord } from '../metadata/records.ts';
 import type { TopicImage } from '../metadata/topic_image.ts';
@@ -52,14 +52,14 @@ export function planIsrs({ brokerId, topics }: AlterPartitionRequest, cluster: I
   };
   const decided = topics.map(({ topicId, partitions }) => {
     const topic = cluster.topicById(topicId);
-    const named = new SeededMap<number, true>();
+    const named = new SeededSet<number>();
     return {
       topicId,
       partitions: partitions.map((change) => {
         const { partitionIndex } = change;
         if (topic === undefined) return rejected(partitionIndex, ErrorCode.UNKNOWN_TOPIC_ID);
         if (named.has(partitionIndex)) return rejected(partitionIndex, ErrorCode.INVALID_REQUEST);
-        named.set(partitionIndex, true);
+        named.add(partitionIndex);
         return decide(topic, change);
       }),
     };

@@ -1,4 +1,4 @@
-import { SeededMap } from '../base/seeded_map.ts';
+import { SeededSet } from '../base/seeded_map.ts';
 import { DiskError, type Disk } from '../port/disk.ts';
 import { PRODUCER_ID_AT, recordCountOf } from '../protocol/record_batch.ts';
 import { batchIsLegacy } from './batch_header.ts';
@@ -23,8 +23,7 @@ export function mayLackMarkers(
   offset: number,
   producerIds: readonly ProducerId[],
 ): boolean | DiskError {
-  const unmarked = new SeededMap<ProducerId, true>();
-  for (const producerId of producerIds) unmarked.set(producerId, true);
+  const unmarked = new SeededSet(producerIds);
   let nextOffset = offset;
   let isCompacted = false;
   for (const segment of segments) {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { distinctNumbers, SeededMap, shortKeyOf } from '../../src/base/seeded_map.ts';
+import { distinctNumbers, SeededMap, SeededSet, shortKeyOf } from '../../src/base/seeded_map.ts';
 
 test('a seeded map works like a Map, also for keys with the same low bits', async () => {
   const keys = [0, -1, 7, 8, -(2 ** 31), 2 ** 32, 7 + 2 ** 32, 7 + 2 ** 52, 2n ** 60n, 2n ** 60n + 7n, -(2n ** 63n)];
@@ -18,6 +18,13 @@ test('a seeded map works like a Map, also for keys with the same low bits', asyn
       }
     }),
   );
+});
+
+test('a seeded set has each key once, also keys with the same low bits', () => {
+  const set = new SeededSet<number | bigint>([7, 7 + 2 ** 32, 7]);
+  set.add(2n ** 60n);
+  assert.deepEqual([set.delete(7), set.delete(7), set.has(7), set.has(7 + 2 ** 32)], [true, false, false, true]);
+  assert.deepEqual([set.size, ...set], [2, 7 + 2 ** 32, 2n ** 60n]);
 });
 
 test('distinct numbers keep the order of their first mention', () => {

@@ -1,5 +1,5 @@
 import { viewOf } from '../../base/bytes.ts';
-import { SeededMap } from '../../base/seeded_map.ts';
+import { SeededMap, SeededSet } from '../../base/seeded_map.ts';
 import { DiskError, type Disk } from '../../port/disk.ts';
 import type { Kernels } from '../../port/kernels.ts';
 import { LogFailure } from '../log_failure.ts';
@@ -29,7 +29,7 @@ export class TransactionFates {
   /** Where the entries of each producer are, in the order of their markers. See `PLACES_PER_INDEX`. */
   readonly #places = new SeededMap<ProducerId, number[]>();
   /** Producers with batches since their last marker. */
-  readonly #withBatches = new SeededMap<ProducerId, true>();
+  readonly #withBatches = new SeededSet<ProducerId>();
 
   /**
    * Reads the transaction indexes of a log that is to be compacted. Those of later segments count as well, because
@@ -93,7 +93,7 @@ export class TransactionFates {
 
   /** Notes a transactional batch of the producer. */
   passedBatch(producerId: ProducerId): void {
-    this.#withBatches.set(producerId, true);
+    this.#withBatches.add(producerId);
   }
 
   /** Notes a transaction marker of the producer. Returns true if no batch of its transaction was passed. */
