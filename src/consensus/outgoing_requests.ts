@@ -24,9 +24,6 @@ interface Peer {
   readyMs: number;
   /** Number of requests in a row that were of no use. */
   misses: number;
-  /** When the node stopped answering, or null while it answers. */
-  silentSinceMs: number | null;
-  isRefusing: boolean;
 }
 
 /**
@@ -38,6 +35,8 @@ export class OutgoingRequests {
   readonly #timeoutMs: number;
   readonly #backoffMs: number;
   readonly #peers = new Map<number, Peer>();
+  /** The peers that do not answer. Usually there are none, so each fetch can afford to walk them. */
+  readonly #silent = new Map<number, UnreachableNode>();
   #lastNumber = 0;
 
   /** The times are `controller.quorum.request.timeout.ms` and `controller.quorum.retry.backoff.ms`. */
@@ -60,8 +59,9 @@ export class OutgoingRequests {
   /** Nodes that do not answer, with the time since when. */
   get unreachable(): readonly UnreachableNode[] {
     const nodes: UnreachableNode[] = [];
-    for (const [id, { silentSinceMs, isRefusing }] of this.#peers) {
-      if (silentSinceMs !== null) nodes.push({ id, sinceMs: silentSinceMs, isRefusing });
+    for (const id of this.#peers.keys()) {
+      const node = this.#silent.get(id);
+      if (node !== undefined) nodes.push(node);
     }
     return nodes;
   }
@@ -73,7 +73,7 @@ export class OutgoingRequests {
 
   /** Whether the last request to the node got no response. */
   isSilent(id: number): boolean {
-    return (this.#peers.get(id)?.silentSinceMs ?? null) !== null;
+    return this.#silent.has(id);
   }
 
   /** Whether the last requests to the node were of no use. */
@@ -102,7 +102,7 @@ export class OutgoingRequests {
   /** Ends a request that has its response. Returns false if nothing waits for the response any more. */
   responded(from: number, number: RequestNumber): boolean {
     const peer = this.#peer(from);
-    peer.silentSinceMs = null;
+    this.#silent.delete(from);
     if (peer.request === null || peer.number !== number) return false;
     peer.request = null;
     return true;
@@ -112,7 +112,7 @@ export class OutgoingRequests {
   failed(from: number, number: RequestNumber, isRefused: boolean, nowMs: number): boolean {
     const peer = this.#peer(from);
     if (peer.request === null || peer.number !== number) return false;
-    this.#miss(peer, isRefused, nowMs);
+    this.#miss(from, peer, isRefused, nowMs);
     return true;
   }
 
@@ -121,7 +121,7 @@ export class OutgoingRequests {
     const late: number[] = [];
     for (const [id, peer] of this.#peers) {
       if (peer.request === null || nowMs < peer.sentMs + this.#timeoutMs) continue;
-      this.#miss(peer, false, nowMs);
+      this.#miss(id, peer, false, nowMs);
       late.push(id);
     }
     return late;
@@ -141,7 +141,7 @@ export class OutgoingRequests {
 
   /** Forgets the silence of nodes that this replica has stopped asking. No response would ever end it. */
   forgetSilence(isUnasked: (id: number) => boolean): void {
-    for (const [id, peer] of this.#peers) if (isUnasked(id)) peer.silentSinceMs = null;
+    for (const id of this.#silent.keys()) if (isUnasked(id)) this.#silent.delete(id);
   }
 
   /**
@@ -149,16 +149,15 @@ export class OutgoingRequests {
    * at once, because the questions are new.
    */
   forget(): void {
-    for (const peer of this.#peers.values()) {
+    for (const [id, peer] of this.#peers) {
       peer.request = null;
-      if (peer.silentSinceMs === null) peer.readyMs = peer.misses = 0;
+      if (!this.#silent.has(id)) peer.readyMs = peer.misses = 0;
     }
   }
 
-  #miss(peer: Peer, isRefusing: boolean, nowMs: number): void {
+  #miss(id: number, peer: Peer, isRefusing: boolean, nowMs: number): void {
     peer.request = null;
-    peer.silentSinceMs ??= peer.sentMs;
-    peer.isRefusing = isRefusing;
+    this.#silent.set(id, { id, sinceMs: this.#silent.get(id)?.sinceMs ?? peer.sentMs, isRefusing });
     this.#rest(peer, nowMs);
   }
 
@@ -170,7 +169,7 @@ export class OutgoingRequests {
   #peer(id: number): Peer {
     let peer = this.#peers.get(id);
     if (peer === undefined) {
-      peer = { request: null, number: 0, sentMs: 0, readyMs: 0, misses: 0, silentSinceMs: null, isRefusing: false };
+      peer = { request: null, number: 0, sentMs: 0, readyMs: 0, misses: 0 };
       this.#peers.set(id, peer);
     }
     return peer;
