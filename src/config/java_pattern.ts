@@ -1,4 +1,4 @@
-import { hasGroupWithFlags, repeatsAmbiguously, skipsEmptyRound } from './pattern_groups.ts';
+import { ANY_CHARACTER, hasGroupWithFlags, repeatsAmbiguously, skipsEmptyRound } from './pattern_groups.ts';
 import { InvalidValue } from './value.ts';
 
 /** Compiles a regular expression of Java. Refuses it if it looks mistyped, or if JavaScript would match it differently. */
@@ -123,8 +123,7 @@ const IN_WORD = String.raw`[\p{L}\p{Mn}\p{Nd}_]`;
 const WORD_BOUNDARY = `(?<=${IN_WORD})(?!${IN_WORD})|(?<!${IN_WORD})(?=${IN_WORD})`;
 
 const JAVA_MEANINGS: Readonly<Record<string, string>> = {
-  // Java takes U+0085 for a line break too.
-  '.': String.raw`[^\n\r\x85\u2028\u2029]`,
+  '.': ANY_CHARACTER,
   // As in Java 17. JavaScript and Java 25 know only words of ASCII, and would find the word `admin` in `adminé`.
   '\\b': `(?=${WORD_BOUNDARY})`,
   '\\B': `(?!${WORD_BOUNDARY})`,

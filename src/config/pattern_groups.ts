@@ -39,6 +39,32 @@ export function skipsEmptyRound({ source, flags }: RegExp): boolean {
   });
 }
 
+/**
+ * Whether the first match may end before a text that the pattern matches as a whole. That takes a choice which can prefer the
+ * shorter way: a lazy quantifier, alternatives, or a group with a quantifier. A final `$` or `.*` rules it out.
+ */
+export function canEndEarly({ source }: RegExp): boolean {
+  let hasChoice = false;
+  let previous = '';
+  /** For the pattern and each open group, whether its earlier alternatives and its present one run to the end of the text. */
+  const open = [{ earlier: true, present: false }];
+  for (const [token, quantifier] of source.replace(/\\[upP]\{\w+\}/g, 'x').matchAll(TOKENS)) {
+    const group = open.at(-1)!;
+    hasChoice ||= token === '|' || quantifier !== undefined || (token === '?' && /^[?*+}]$/.test(previous));
+    if (token === '|') Object.assign(group, { earlier: group.earlier && group.present, present: false });
+    else if (token.startsWith('(')) open.push({ earlier: !/[=!]$/.test(token), present: false });
+    else if (token.startsWith(')')) {
+      open.pop();
+      open.at(-1)!.present = group.earlier && group.present && quantifier === undefined;
+    } else group.present = token === '$' || (previous === ANY_CHARACTER && /^[*+]$/.test(token));
+    previous = token;
+  }
+  return hasChoice && !(open[0]!.earlier && open[0]!.present);
+}
+
+/** The dot of Java, which takes U+0085 for a line break too. */
+export const ANY_CHARACTER = String.raw`[^\n\r\x85\u2028\u2029]`;
+
 interface QuantifiedGroup {
   readonly alternatives: readonly string[];
   /** Such as `?`, `*?` or `{1,3}`. */

@@ -1,5 +1,5 @@
 import { compileJavaPattern, groupsOf } from './java_pattern.ts';
-import { groupsWithinRepetitions } from './pattern_groups.ts';
+import { canEndEarly, groupsWithinRepetitions } from './pattern_groups.ts';
 import { InvalidValue } from './value.ts';
 
 /** One rule of `ssl.principal.mapping.rules` (KIP-371), which turns the subject of a certificate into a user name. */
@@ -16,6 +16,8 @@ export interface Replacement {
   /** The first `$n` for which the pattern has no group, or null. `parts` has it as text. */
   readonly missingGroup: string | null;
   readonly letters: 'L' | 'U' | '';
+  /** The pattern and the replacement as the user wrote them, for messages. */
+  readonly written: readonly [string, string];
 }
 
 /** Returns the user name by the first rule that applies, or null if none does. */
@@ -44,6 +46,24 @@ export function hasLostReference(rule: PrincipalRule): boolean {
   const texts = rule.parts.filter((part) => typeof part === 'string');
   // A fixed name such as `broker` is meant. `@`, `app-$1` and `CN=` are not.
   return texts.length === rule.parts.length && /^\P{L}*$|\$\d|=\d*$/u.test(texts.join(''));
+}
+
+/**
+ * Returns a remark if a rule can leave a part of the subject in the name, and otherwise null. As in Kafka, the whole subject
+ * decides whether a rule applies, but the replacement takes the first match, which can be shorter.
+ */
+export function leftoverRemark(rule: PrincipalRule): string | null {
+  if (rule === 'DEFAULT' || !canEndEarly(rule.pattern)) return null;
+  const [pattern, replacement] = rule.written;
+  const [, flag = '', rest = ''] = /^(?:\^?(\(\?i\)))?\^?(.*)$/s.exec(pattern)!;
+  const closed = /\\Q(?!.*\\E)/.test(rest) ? `${rest}\\E` : rest;
+  const ruleWith = (text: string): string => `RULE:${text}/${replacement}/${rule.letters}`;
+  const corrected = ruleWith(`${flag}^${closed.includes('|') ? `(?:${closed})` : closed}$`);
+  const doubling = corrected.includes('\\') ? ' (in a properties file, with each backslash twice)' : '';
+  return (
+    `has ${ruleWith(pattern)}, which may replace only a part of a subject and keep the rest, so a certificate could get ` +
+    `the name of another user; write ${corrected}${doubling}`
+  );
 }
 
 /** Replaces each match, or only the first, and then changes the case of the letters. */
@@ -116,5 +136,5 @@ export function compileReplacement(
     return new InvalidValue(`refers to a group that lies within a repeated group of '${javaPattern}'; move it outside`);
   }
   const whole = new RegExp(`^(?:${pattern.source})$`, pattern.flags.replace('g', ''));
-  return { whole, pattern, parts, missingGroup, letters };
+  return { whole, pattern, parts, missingGroup, letters, written: [javaPattern, replacement] };
 }

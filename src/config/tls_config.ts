@@ -1,5 +1,5 @@
 import type { KeySource, StoreFile, TlsSettings, TrustSource } from '../port/tls.ts';
-import { hasLostReference, parsePrincipalRules, type PrincipalRule } from './principal_rules.ts';
+import { hasLostReference, leftoverRemark, parsePrincipalRules, type PrincipalRule } from './principal_rules.ts';
 import { nameSetting, type Findings } from './problems.ts';
 import { InvalidValue } from './value.ts';
 import type { ConfigValues } from './values.ts';
@@ -134,6 +134,12 @@ export function readListenerTls(
   if (side === 'server' && protocol === 'SSL' && tls.principalRules.some(hasLostReference)) {
     const remark = `has a rule that gives different certificates the same user name on ${listener}; write $1 for its first group`;
     findings.warnings.push(`${nameSetting(settings.get('ssl.principal.mapping.rules')!)} ${remark}`);
+  }
+  for (const remark of side === 'server' && protocol === 'SSL' ? tls.principalRules.map(leftoverRemark) : []) {
+    if (remark === null) continue;
+    const warning = `${nameSetting(settings.get('ssl.principal.mapping.rules')!)} ${remark}`;
+    // Several listeners can share the rules.
+    if (!findings.warnings.includes(warning)) findings.warnings.push(warning);
   }
   return tls;
 }

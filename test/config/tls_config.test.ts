@@ -35,6 +35,27 @@ test('a mapping rule that has lost its $1 is warned of', () => {
   for (const meant of ['$1', '$12', 'broker']) assert.equal(warnings(meant), '');
 });
 
+test('a mapping rule that can leave a part of the subject in the name is warned of once, with its correction', () => {
+  const warningsOf = (rule: string) =>
+    resolveFile(
+      `${FILE.replace('CONTROLLER:PLAINTEXT', 'CONTROLLER:SSL')}ssl.principal.mapping.rules=RULE:${rule}/$1/L,DEFAULT`,
+    ).warnings;
+  for (const [pattern, corrected] of [
+    ['CN=(.*?),OU=(.*?)', '^CN=(.*?),OU=(.*?)$'],
+    ['^(?i)CN=(.+?)(,.*)?', '(?i)^CN=(.+?)(,.*)?$'],
+    ['CN=(a|ab)', '^(?:CN=(a|ab))$'],
+    ['^CN=(a)|^CN=(ab)$', '^(?:CN=(a)|^CN=(ab)$)$'],
+  ] as const) {
+    const corrections = warningsOf(pattern).map((warning) => /name of another user; write (.*)/.exec(warning)?.[1]);
+    assert.deepEqual(corrections, [`RULE:${corrected}/$1/L`]);
+    assert.deepEqual(warningsOf(corrected), []);
+  }
+  assert.match(warningsOf(String.raw`CN=(.*?)\\$`).join(), /write RULE:\^CN=\(\.\*\?\)\\\$\$.* each backslash twice/);
+  for (const whole of ['CN=(.*),O=Acme', 'CN=([^,]+),OU=([^,]+)', 'CN=(.*?),OU=(a|b).*', 'CN=(.*?),(.*)']) {
+    assert.deepEqual(warningsOf(whole), []);
+  }
+});
+
 test('with SASL, only the key of the listener asks for certificates', () => {
   const asked = (lines: string) => resolveNode(FILE + lines).listeners.map(({ tls }) => tls?.clientAuth);
   assert.deepEqual(asked('ssl.client.auth=required'), ['required', 'none', undefined]);
