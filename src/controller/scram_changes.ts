@@ -88,6 +88,7 @@ function findFault(
   if (iterations < iterationsMin || iterations > iterationsMax) {
     return unacceptable(`The number of iterations is ${iterations}, but must be ${iterationsMin} to ${iterationsMax}.`);
   }
+  // No password fits a length other than that of the digest. But Kafka stores it, and the tests of clients rely on that.
   if (saltedPassword.length === 0) return unacceptable('The salted password is empty.');
   if (name.length > LENGTH_MAX || salt.length > LENGTH_MAX) {
     return unacceptable(`The name can have at most ${LENGTH_MAX} characters, and the salt as many bytes.`);

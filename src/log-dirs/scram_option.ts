@@ -3,7 +3,7 @@ import type { NodeConfig } from '../config/node_config.ts';
 import { isBlank, isPlaceholder, passwordWarnings } from '../config/slips.ts';
 import { hasLostCharacters } from '../config/value.ts';
 import type { MetadataRecord } from '../metadata/records.ts';
-import type { Digests } from '../port/digests.ts';
+import type { DigestAlgorithm, Digests } from '../port/digests.ts';
 import {
   newSalt,
   saltPassword,
@@ -19,6 +19,7 @@ const FIELDS = ['name', 'password', 'salt', 'saltedpassword', 'iterations'];
  * with one in a later field.
  */
 const FIELD = new RegExp(`(?:=\\s*"[^"]*"(?=\\s*(?:,|$))|"(?:(?!,\\s*(?:${FIELDS.join('|')})\\s*=)[^"])*"|[^,])+`, 'g');
+const DIGEST_BYTES: Readonly<Record<DigestAlgorithm, number>> = { sha256: 32, sha512: 64 };
 const EXAMPLE = "'SCRAM-SHA-256=[name=alice,password=alice-secret]'";
 
 /**
@@ -43,6 +44,7 @@ export function scramRecordOf(ports: StoragePorts, digests: Digests, option: str
 export function scramWarnings(options: readonly string[]): string[] {
   const problems = options.flatMap((option) => unsetPasswordProblem(option) ?? variableWarnings(option));
   if (options.some(hasLostCharacters)) problems.push('--add-scram is not in UTF-8, so other passwords may fit too');
+  problems.push(...options.flatMap(saltedPasswordWarnings));
   return problems.map((problem) => `${problem}; use millrace user set-password`);
 }
 
@@ -72,6 +74,18 @@ function variableWarnings(option: string): string[] {
   const fields = readFields(option);
   if (typeof fields === 'string' || !fields.has('password')) return [];
   return passwordWarnings(fields.get('name')!, fields.get('password')!).map((warning) => `--add-scram: ${warning}`);
+}
+
+/** Only a warning, because Kafka stores any length, and the example in the help of its tool has two bytes. */
+function saltedPasswordWarnings(option: string): string[] {
+  const fields = readFields(option);
+  if (typeof fields === 'string' || !fields.has('saltedpassword')) return [];
+  const { name, digest } = mechanismOf(option)!;
+  const [bytes, needed] = [decodeBase64(fields.get('saltedpassword')!)!.length, DIGEST_BYTES[digest]];
+  if (bytes === needed) return [];
+  return [
+    `--add-scram: the saltedpassword of ${fields.get('name')} has ${bytes} bytes, but ${name} needs ${needed}, so no password fits`,
+  ];
 }
 
 function mechanismOf(option: string): ScramMechanism | undefined {

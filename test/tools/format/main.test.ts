@@ -92,6 +92,18 @@ test('an empty password or a placeholder is refused with SASL, and otherwise war
   }
 });
 
+test('a salted password of a wrong length is warned of', async () => {
+  const complaintOf = async (bits: number, bytes: number): Promise<string> => {
+    const user = `SCRAM-SHA-${bits}=[name=a,salt=YWJj,saltedpassword=${Buffer.alloc(bytes, 1).toString('base64')}]`;
+    const path = join(directory, `salted-${bits}-${bytes}`);
+    const { request, complained } = await run(['format', '-d', path, '--add-scram', user]);
+    deepEqual(request, { kind: 'end', exitCode: 0 });
+    return complained;
+  };
+  match(await complaintOf(512, 32), /^warning: .* of a has 32 bytes, but SCRAM-SHA-512 needs 64, so no password fits/);
+  deepEqual([await complaintOf(256, 32), await complaintOf(512, 64)], ['', '']);
+});
+
 test('a password that looks like a variable is warned of', async () => {
   for (const [at, password] of [
     'pa$s',
