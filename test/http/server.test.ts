@@ -173,6 +173,11 @@ test('TLS follows its key store, and takes a client certificate as a login witho
   await rejects(get(`${url}/events`, { ca, key: strange, cert: strange }));
   const plain = await get(`${url.replace('https', 'http')}/livez`);
   deepEqual([plain.status, plain.body], [400, 'this port needs TLS; use https:// instead of http://\n']);
+  for (const bytes of [HEADER_BYTES_MAX, 2 * HEADER_BYTES_MAX]) {
+    equal((await get(`${url}/livez`, { ca, headers: { cookie: 'x'.repeat(bytes) } })).status, 431);
+  }
+  equal((await get(`${url}/livez`, { ca, headers: { 'content-length': 'x' } })).status, 400);
+  match((await get(`${url}/metrics`, { ca })).body, /\{reason="malformed"\} 3$/m);
   equal(await restOf((await connectTo(url)).end()), '');
   equal(await restOf((await connectTo(url)).end('\x16\x03')), '');
 

@@ -93,15 +93,21 @@ function createParser({ application, rareLog }: ListenerOptions, known: WeakMap<
   parser.maxHeadersCount = 0;
   // Without this undocumented switch, Node cuts off the response to a client that has ended its own side, as netcat does.
   Object.assign(parser, { httpAllowHalfOpen: true });
+  const rejected = new WeakSet<object>();
   return parser.on('clientError', ({ code }: NodeJS.ErrnoException, socket) => {
     const connection = known.get(socket);
+    // The parser fails again on each further piece of a request whose response is on its way.
+    if (rejected.has(socket)) return;
     const isMalformed = code?.startsWith('HPE_') === true;
     const status = code === 'HPE_HEADER_OVERFLOW' ? '431 Request Header Fields Too Large' : '400 Bad Request';
-    if (isMalformed && socket.writable && connection?.isAnswering === false) {
-      socket.write(`HTTP/1.1 ${status}\r\nconnection: close\r\ncontent-length: 0\r\n\r\n`);
-    }
-    connection?.close(isMalformed ? 'malformed' : null);
-    socket.destroy();
+    const close = (): void => {
+      connection?.close(isMalformed ? 'malformed' : null);
+      socket.destroy();
+    };
+    if (!isMalformed || !socket.writable || connection?.isAnswering !== false) return close();
+    rejected.add(socket);
+    // TLS sends later than the call, so closing at once would lose the response. The deadline of the connection still runs.
+    socket.write(`HTTP/1.1 ${status}\r\nconnection: close\r\ncontent-length: 0\r\n\r\n`, close);
   });
 }
 
