@@ -22,7 +22,7 @@ export async function listQuotas(cluster: ClusterClient, having: QuotaEntity = {
     entity: Object.fromEntries(
       entity.map(({ entityType, entityName }) => [FIELDS.get(entityType) ?? entityType, entityName]),
     ),
-    limits: Object.fromEntries(values.map(({ key, value }) => [key, value])),
+    limits: Object.fromEntries(values.map(({ key, value }) => [key, value < UNLIMITED ? value : UNLIMITED])),
   }));
   return wholePage(quotas, ({ entity }) => entityText(entity));
 }
@@ -76,6 +76,8 @@ function partsOf(entity: QuotaEntity): { entityType: string; entityName: string 
   });
 }
 
+/** Stands for infinity and NaN, which limit nothing. JSON would show them as null, and null removes a limit. */
+export const UNLIMITED = Number.MAX_VALUE;
 export const LIMITS = [
   'producer_byte_rate',
   'consumer_byte_rate',

@@ -11,6 +11,7 @@ export type QuotaEntity = v.InferOutput<typeof quotaEntity>;
 /**
  * An item of `GET /quotas`. The keys of `limits` are `producer_byte_rate`, `consumer_byte_rate`, `request_percentage`,
  * `controller_mutation_rate`, and for addresses `connection_creation_rate`. Kafka's protocol has them as doubles.
+ * An infinite limit is shown as the largest finite one.
  */
 export const quota = v.object({ entity: quotaEntity, limits: v.record(v.string(), v.number()) });
 export type Quota = v.InferOutput<typeof quota>;

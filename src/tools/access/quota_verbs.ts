@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { quotaWarnings } from '../../admin/access_warnings.ts';
 import { AdminError, beforeChange } from '../../admin/admin_error.ts';
-import { changeQuota, entityText, LIMITS, listQuotas, storedLimits } from '../../admin/quotas.ts';
+import { changeQuota, entityText, LIMITS, listQuotas, storedLimits, UNLIMITED } from '../../admin/quotas.ts';
 import type { Quota, QuotaEntity } from '../../admin/shapes/quotas.ts';
 import { countText, rateText } from '../../base/figures.ts';
 import { visibleText } from '../../base/visible_text.ts';
@@ -106,12 +106,17 @@ function quotasText(quotas: readonly Quota[]): string {
   return listing(rows, COLUMNS, 'No quotas. "millrace quota set" adds one.');
 }
 
+function valueText(key: string, value: number): string {
+  if (value === UNLIMITED) return 'unlimited';
+  return isOfBytes(key) ? `${value} (${rateText(value, 'bytes')})` : String(value);
+}
+
 const isOfBytes = (key: string): boolean => key.endsWith('_byte_rate');
 
 const COLUMNS: readonly Column<{ entity: QuotaEntity; key: string; value: number }>[] = [
   ['for', ({ entity }) => entityText(entity)],
   ['limit', ({ key }) => key],
-  ['value', ({ key, value }) => (isOfBytes(key) ? `${value} (${rateText(value, 'bytes')})` : String(value))],
+  ['value', ({ key, value }) => valueText(key, value)],
 ];
 
 const SET_HELP = `

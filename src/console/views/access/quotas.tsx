@@ -54,7 +54,7 @@ const COLUMNS: Column<Quota>[] = [
   ...Object.entries(LIMITS).map(([key, { title, format }]) => ({
     title,
     isFigure: true,
-    cell: ({ limits }: Quota) => format(limits[key]),
+    cell: ({ limits }: Quota) => (limits[key] === Number.MAX_VALUE ? 'unlimited' : format(limits[key])),
   })),
   {
     title: '',
