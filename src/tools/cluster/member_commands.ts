@@ -25,7 +25,7 @@ async function execute(command: MemberCommand, settings: ClientSettings): Promis
       // Without an id, the node that answers leaves. The next address must not stand in for a node that is down.
       const servers = command.nodeId === null ? settings.servers.slice(0, 1) : settings.servers;
       return resultOf(await ask({ ...settings, servers }, LEAVE, body), {
-        textOf: ({ nodeId }) => leaveText(nodeId, isCancelled, settings.profile),
+        textOf: ({ nodeId }) => leaveText(nodeId, isCancelled),
         noteOf: ({ note }) => leaveNote(note, acceptsDataLoss),
       });
     }
@@ -55,7 +55,7 @@ async function describeCluster(settings: ClientSettings, failsOnStalls: boolean)
     .map(({ nodeId }) => nodeId)
     .filter((id) => typeof survey === 'string' || survey.silentNodes.includes(id));
   return {
-    text: membersText(members, settings.profile) + stallsText(stalls, omitted, untold),
+    text: membersText(members) + stallsText(stalls, omitted, untold),
     note: '',
     facts: { ...factsOf(members), stalls: typeof survey === 'string' ? null : stalls },
     exitCode: !isSettled(members) || (failsOnStalls && stalls.length > 0) ? 1 : 0,

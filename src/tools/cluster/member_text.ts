@@ -14,12 +14,8 @@ export function isSettled({ clusterId, leaderId, nodes, otherNodes }: DescribeMe
   return clusterId !== null && leaderId >= 0 && [...nodes, ...otherNodes].every(works);
 }
 
-/**
- * Formats the response of `millrace cluster status`.
- *
- * @param profile goes into the advice, because `millrace leave` without it would remove a node of this machine's cluster
- */
-export function membersText(members: DescribeMembersResponse, profile?: string): string {
+/** Formats the response of `millrace cluster status`. */
+export function membersText(members: DescribeMembersResponse): string {
   const { ownState, ownDetail, clusterId, topologyVersion, leaderId, otherNodes, groups } = members;
   const nodes = [...members.nodes, ...otherNodes];
   if (clusterId === null) {
@@ -50,7 +46,7 @@ export function membersText(members: DescribeMembersResponse, profile?: string):
     [...(node.isBroker ? ['broker'] : []), ...(node.isController ? ['controller'] : [])].join(', '),
     addressText(node.address),
     ...(hasMembers ? [isMember(node) ? timeText(node.joinedMs) : 'no member'] : []),
-    leftToDo(node, leaderId >= 0, isMember(node), profile),
+    leftToDo(node, leaderId >= 0, isMember(node)),
   ]);
   const advisesRemoval = nodes.some((node, at) => node.isBroker && rows[at]!.at(-1)!.includes(REMOVAL));
   const lines = [
@@ -74,28 +70,19 @@ function stateText({ state, liveness }: DescribedNode): string {
 }
 
 /** Advises to remove a node only if it is dead, because that cannot be undone. Without a leader it would not work. */
-function leftToDo(
-  { nodeId, state, progress, liveness }: DescribedNode,
-  isLed: boolean,
-  isMember: boolean,
-  profile?: string,
-): string {
+function leftToDo({ nodeId, state, progress, liveness }: DescribedNode, isLed: boolean, isMember: boolean): string {
   if (liveness !== Liveness.DEAD) return progress ?? '';
   if (!isMember) return 'start it again';
   // Its process only had to stop.
   if (state === MemberState.LEFT) return '';
-  const removal = `${REMOVAL} 'millrace leave --node ${nodeId}${optionFor(profile)}'`;
+  const removal = `${REMOVAL} 'millrace leave --node ${nodeId}'`;
   if (state === MemberState.ACTIVE) return isLed ? `start it again, or ${removal}` : 'start it again';
   return state === MemberState.LOST && isLed ? `${progress}; ${removal}` : (progress ?? '');
 }
 
-export function leaveText(nodeId: number, isCancelled: boolean, profile?: string): string {
+export function leaveText(nodeId: number, isCancelled: boolean): string {
   if (isCancelled) return `Node ${nodeId} stays in the cluster.\n`;
-  return `Node ${nodeId} is leaving the cluster. millrace cluster status${optionFor(profile)} shows how far it is.\n`;
-}
-
-function optionFor(profile: string | undefined): string {
-  return profile === undefined ? '' : ` --profile ${profile}`;
+  return `Node ${nodeId} is leaving the cluster. millrace cluster status shows how far it is.\n`;
 }
 
 export function leaveNote(note: string | null, acceptsDataLoss: boolean): string {

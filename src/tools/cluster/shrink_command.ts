@@ -18,7 +18,7 @@ import { planShrink, type ShrinkPlan, type Size } from './shrink_plan.ts';
 
 /** Executes `millrace cluster shrink`. Its progress goes to standard error. Returns the exit code. */
 export function shrinkCluster(request: ShrinkRequest, output: Output, pauseMs = 500): Promise<number> {
-  return printResult(request.client, output, (settings) => shrink(settings, request, output, pauseMs));
+  return printResult(request.client, output, (settings, progress) => shrink(settings, request, progress, pauseMs));
 }
 
 async function shrink(settings: ClientSettings, size: Size, output: Output, pauseMs: number): Promise<Result | string> {

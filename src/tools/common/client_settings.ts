@@ -24,7 +24,7 @@ export interface ClientSettings {
   readonly commitsOffBy?: ConfigEntry;
 }
 
-const DEFAULT_SERVER = '127.0.0.1:9092';
+export const DEFAULT_SERVER = '127.0.0.1:9092';
 /** Much shorter than the 30 s of Kafka's clients, because a person is waiting. */
 const REQUEST_TIMEOUT_MS = 5000;
 const REQUEST_TIMEOUT_MS_MAX = 2_147_483_647;

@@ -3,13 +3,14 @@ import { AdminError } from '../../admin/admin_error.ts';
 import { ClusterClient, type ClusterOptions } from '../../admin/cluster_client.ts';
 import { Witnesses } from '../../admin/witnesses.ts';
 import { visibleText } from '../../base/visible_text.ts';
-import { clientOptionsOf, type ParsedClientOptions } from './client_arguments.ts';
+import { clientOptionsOf, type ClientOptions, type ParsedClientOptions } from './client_arguments.ts';
 import type { ClientSettings } from './client_settings.ts';
 import { commandPorts } from './command_ports.ts';
 import { FAILED, print, usableSettings, warningText, type Result } from './command_result.ts';
 import { askForYes } from './confirmation.ts';
 import type { CommandContext } from './entry.ts';
 import { explain, makeContact } from './first_contact.ts';
+import { withConnectionInAdvice } from './suggested_commands.ts';
 
 export type Report = Pick<Result, 'text' | 'facts'> & Partial<Result>;
 
@@ -66,9 +67,13 @@ export function withSettings(
   context: CommandContext,
   execute: (settings: ClientSettings, session: Session) => Promise<Report | number>,
 ): Promise<void> {
-  return withSession(options, context, (session) => {
-    const settings = usableSettings({ ...clientOptionsOf(options), usesCurrentProfile: true }, context.output);
+  let client: ClientOptions = { ...clientOptionsOf(options), usesCurrentProfile: true };
+  const output = withConnectionInAdvice(context.output, () => client);
+  return withSession(options, { ...context, output }, (session) => {
+    const settings = usableSettings(client, output);
     if (settings === null) return FAILED;
+    // A suggested command may be one that ignores the current profile.
+    if (settings.profile !== undefined) client = { ...client, profile: settings.profile };
     // The current profile is not on the command line, and easily forgotten.
     const where = settings.profile === undefined ? '' : `Profile ${settings.profile}: `;
     return execute(settings, { ...session, confirm: (question, effect) => session.confirm(where + question, effect) });

@@ -6,9 +6,10 @@ import { Liveness } from '../../protocol/schema/millrace/20004_describe_members.
 import { TokenScope } from '../../protocol/schema/millrace/20005_create_join_token.ts';
 import type { ClientOptions } from './client_arguments.ts';
 import { namesCluster } from './client_properties.ts';
-import { clientSettingsOf, type ClientSettings } from './client_settings.ts';
+import { clientSettingsOf, DEFAULT_SERVER, type ClientSettings } from './client_settings.ts';
 import type { Output } from './output.ts';
 import { currentPath } from './profiles.ts';
+import { withConnectionInAdvice } from './suggested_commands.ts';
 
 /** What a command prints: a text for people, and for programs the response itself. */
 export interface Result {
@@ -31,12 +32,13 @@ export const FAILED = 2;
  */
 export async function printResult(
   client: ClientOptions,
-  output: Output,
-  execute: (settings: ClientSettings) => Promise<Result | string>,
+  plainOutput: Output,
+  execute: (settings: ClientSettings, output: Output) => Promise<Result | string>,
 ): Promise<number> {
+  const output = explicitOutput(client, plainOutput);
   const settings = usableSettings(client, output);
   if (settings === null) return FAILED;
-  const result = await execute(settings);
+  const result = await execute(settings, output);
   if (typeof result === 'string') {
     output.complain(`millrace: ${visibleText(result)}\n`);
     explainFailure(client, output);
@@ -44,6 +46,12 @@ export async function printResult(
   }
   print(result, client.output, output);
   return result.exitCode;
+}
+
+/** Returns the output for a command that ignores the current profile. A command that it suggests may follow that profile. */
+export function explicitOutput(client: ClientOptions, output: Output): Output {
+  const named = ignoresProfile(client) ? { ...client, servers: DEFAULT_SERVER } : client;
+  return withConnectionInAdvice(output, () => named);
 }
 
 /** Reads how to connect, and prints the warnings and errors. Returns null after an error. */
@@ -60,8 +68,12 @@ export function explainFailure(client: ClientOptions, output: Output): void {
   if (!output.terminal?.('stderr')) warnOfIgnoredProfile(client, output);
 }
 
+function ignoresProfile(client: ClientOptions): boolean {
+  return !client.usesCurrentProfile && !namesCluster(client) && existsSync(currentPath());
+}
+
 function warnOfIgnoredProfile(client: ClientOptions, output: Output): void {
-  if (client.usesCurrentProfile || namesCluster(client) || !existsSync(currentPath())) return;
+  if (!ignoresProfile(client)) return;
   output.complain(warningText('this command ignores the current profile and asks this machine; --profile names one'));
 }
 

@@ -43,7 +43,7 @@ async function withAdvice(message: string, options: ClusterOptions): Promise<str
   }
   return message.endsWith(REFUSED.reason)
     ? `${message}. Start a broker with 'millrace', or name another one with -b or --profile.`
-    : `${message}. 'millrace doctor' with the same options checks each step.`;
+    : `${message}. 'millrace doctor' checks each step.`;
 }
 
 /** Asks a server for its versions, without a login. */

@@ -2,7 +2,7 @@ import { isatty } from 'node:tty';
 import type { Output } from '../common/output.ts';
 import type { ClientOptions } from '../common/client_arguments.ts';
 import { visibleText } from '../../base/visible_text.ts';
-import { explainFailure, usableSettings } from '../common/command_result.ts';
+import { explainFailure, explicitOutput, usableSettings } from '../common/command_result.ts';
 import { askQuorum, type QuorumStatus } from './quorum_question.ts';
 import { quorumJson, quorumText, type Terminal } from './quorum_text.ts';
 
@@ -13,7 +13,7 @@ const STANDARD_OUTPUT = 1;
 export function reportQuorum(request: ClientOptions, output: Output): Promise<number> {
   const hasColours = !process.env['NO_COLOR'] && process.env['TERM'] !== 'dumb';
   const terminal = isatty(STANDARD_OUTPUT) ? { columns: process.stdout.columns, hasColours } : null;
-  return quorumStatus(request, output, terminal);
+  return quorumStatus(request, explicitOutput(request, output), terminal);
 }
 
 /** Executes `millrace quorum status`. `terminal` is null if standard output is not one. Returns the exit code. */

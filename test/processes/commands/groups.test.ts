@@ -216,7 +216,8 @@ describe('groups and transactions', { timeout: 2 * hangLimitMs }, () => {
     await user.expect('group reset undecided -t orders --to-earliest -y');
     const producer = await producerOf('undecided');
     await producer.sendOffset(roles, 'undecided', 'orders', 4);
-    const warning = /warning: group undecided has pending offsets in orders-0,.* 'millrace transaction find-hanging'/;
+    const warning =
+      /warning: group undecided has pending offsets in orders-0,.* 'millrace transaction find-hanging -b \S+'/;
     await user.expect('group describe undecided', warning);
     await user.expect('group reset undecided --to-latest --dry-run', warning);
     await user.expect('group reset successor --to-group undecided --dry-run', warning);

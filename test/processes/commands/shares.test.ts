@@ -190,9 +190,9 @@ describe('share groups', { timeout: 2 * hangLimitMs }, () => {
   test('a command for the other kind of group names the right one', async () => {
     await user.expect('share reset queue --to-earliest -t jobs --yes');
     await user.expect('group reset readers --to-earliest -t jobs --yes');
-    await user.refuses('group reset queue --to-latest -t jobs --yes', /use 'millrace share reset'/);
+    await user.refuses('group reset queue --to-latest -t jobs --yes', /use 'millrace share reset -b \S+'/);
     await user.refuses('group reset readers --to-group queue --yes', /is a share group/);
-    await user.refuses('group delete queue -t jobs --yes', /use 'millrace share delete --topic'/);
+    await user.refuses('group delete queue -t jobs --yes', /use 'millrace share delete -b \S+ --topic'/);
     for (const verb of ['describe', 'reset --to-latest --yes', 'delete --yes', 'redrive --yes']) {
       await user.refuses(`share ${verb} readers`, /is a classic group, not a share group/);
     }

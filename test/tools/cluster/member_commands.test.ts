@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { test, type TestContext } from 'node:test';
 import { administerMembers } from '../../../src/tools/cluster/member_commands.ts';
+import type { ClientOptions, ParsedClientOptions } from '../../../src/tools/common/client_arguments.ts';
+import { withSettings } from '../../../src/tools/common/cluster_command.ts';
 import { printResult } from '../../../src/tools/common/command_result.ts';
+import { AdminError } from '../../../src/admin/admin_error.ts';
 import { ZERO_UUID } from '../../../src/base/uuid.ts';
 import type { MemberCommand } from '../../../src/tools/cluster/member_arguments.ts';
 import { codecOf } from '../../../src/protocol/codec.ts';
@@ -86,4 +89,57 @@ test('a failure in a script says that the current profile was ignored, unless th
   };
   assert.match(await complaintsWith(null), /it has failed\nwarning: .* ignores the current profile .* --profile/);
   assert.equal(await complaintsWith('node1:9092'), 'millrace: it has failed\n');
+});
+
+/** Makes `prod` the current profile, and returns its file. */
+function currentProfileFile(t: TestContext): string {
+  const profiles = ownProfiles(t);
+  mkdirSync(profiles, { recursive: true });
+  writeFileSync(join(profiles, 'current'), 'prod');
+  writeFileSync(join(profiles, 'prod.properties'), 'bootstrap.servers=prod:9092', { mode: 0o600 });
+  return join(profiles, 'prod.properties');
+}
+
+test('the advice to remove a dead node names the cluster that was asked', async () => {
+  await using server = await nodeWith([], Liveness.DEAD);
+  const { printed } = await run(server, { kind: 'describe cluster' });
+  assert.ok(printed.includes(`'millrace leave -b ${server.address} --node 1'`), printed);
+});
+
+test('a suggested command gets the connection options, unless they would mislead it', async (t) => {
+  currentProfileFile(t);
+  const shown = async (text: string, options: Partial<ClientOptions> = { servers: 'a:1' }): Promise<string> => {
+    let said = '';
+    const output = { say: (more: string): void => void (said += more), complain: () => {} };
+    const client = { servers: null, commandConfig: null, output: 'text', ...options } as const;
+    await printResult(client, output, () => Promise.resolve({ text, note: '', facts: text, exitCode: 0 }));
+    return said;
+  };
+  assert.equal(await shown('use millrace cluster voters add, or'), 'use millrace cluster voters add -b a:1, or');
+  assert.equal(await shown('millrace top', { profile: 'prod' }), 'millrace top --profile prod');
+  assert.equal(await shown('millrace top', { servers: '[::1]:1' }), "millrace top -b '[::1]:1'");
+  assert.equal(await shown('millrace top', {}), 'millrace top -b 127.0.0.1:9092', 'not the current profile');
+  assert.equal(await shown('millrace top', { servers: 'a:1', output: 'json' }), '"millrace top"\n');
+  for (const same of ['leave', 'token create', 'quorum rejoin', 'acl --help', 'cluster status -b b:2', 'topics']) {
+    assert.equal(await shown(`'millrace ${same}'`), `'millrace ${same}'`);
+  }
+});
+
+test('the advice in an error has the current profile or the options, but no secret', async (t) => {
+  const commandConfig = currentProfileFile(t);
+  const complaintWith = async (options: Partial<ParsedClientOptions>): Promise<string> => {
+    let complained = '';
+    const output = { say: () => {}, complain: (text: string): void => void (complained = text) };
+    const fail = (): Promise<never> => Promise.reject(new AdminError('invalid', "see 'millrace cluster status'"));
+    await withSettings({ output: 'json', ...options }, { output, end: () => {} } as never, fail);
+    return complained;
+  };
+  assert.equal(await complaintWith({}), "millrace: see 'millrace cluster status --profile prod'\n");
+  assert.match(await complaintWith({ commandConfig }), /status --command-config \S+prod\.properties'?'\n$/);
+  const login = ['security.protocol=SASL_PLAINTEXT', 'sasl.mechanism=PLAIN', 'sasl.username=a'];
+  const commandProperty = [...login, 'sasl.password=s3cret'].map((one) => one.split('=') as [string, string]);
+  assert.equal(
+    await complaintWith({ bootstrapServer: 'a:1', commandProperty }),
+    `millrace: see 'millrace cluster status -b a:1 -X ${login.join(' -X ')} -X sasl.password=...'\n`,
+  );
 });

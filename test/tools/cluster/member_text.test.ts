@@ -61,7 +61,6 @@ test('a dead node is shown as dead, and makes the cluster unsettled, as does a m
   const nodes = members.nodes.map((one) => ({ ...one, liveness: Liveness.DEAD }));
   const text = membersText({ ...members, nodes });
   match(text, /^ +1 +dead .* start it again, or remove it with 'millrace leave --node 1'$/m);
-  match(membersText({ ...members, nodes }, 'prod'), /'millrace leave --node 1 --profile prod'$/m);
   match(text, /^If a topic has more replicas than brokers would remain, let a new broker join/m);
   match(text, /^ +2 +leaving, dead .* 3 partitions$/m);
   equal(isSettled({ ...members, nodes: [nodes[0]!] }), false);
