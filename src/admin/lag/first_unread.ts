@@ -1,5 +1,5 @@
 import { viewOf } from '../../base/bytes.ts';
-import { SeededMap } from '../../base/seeded_map.ts';
+import { SeededSet } from '../../base/seeded_map.ts';
 import { batchIsLegacy, batchLastOffset, batchMaxTimestamp, isPlausibleHeader } from '../../log/batch_header.ts';
 import type { Decompressor } from '../../log/decompressor.ts';
 import { producerIdAt, toProducerId, type ProducerId } from '../../log/producer_id.ts';
@@ -26,7 +26,7 @@ export async function firstUnread(
 ): Promise<Unread> {
   const view = viewOf(bytes);
   const upcoming = aborted.toSorted((one, other) => other.firstOffset - one.firstOffset);
-  const aborting = new SeededMap<ProducerId, true>();
+  const aborting = new SeededSet<ProducerId>();
   let offset = from;
   for (let at = 0; isPlausibleHeader(view, at, bytes.length - at, bytes.length - at, 0); at += batch.sizeOf(view, at)) {
     const lastOffset = batchLastOffset(view, at);
@@ -34,7 +34,7 @@ export async function firstUnread(
     let isPassed = false;
     if (!batchIsLegacy(view, at)) {
       while ((upcoming.at(-1)?.firstOffset ?? Infinity) <= lastOffset) {
-        aborting.set(toProducerId(BigInt(upcoming.pop()!.producerId)), true);
+        aborting.add(toProducerId(BigInt(upcoming.pop()!.producerId)));
       }
       const producerId = producerIdAt(view, at + batch.PRODUCER_ID_AT);
       // A producer has one transaction at a time, so its next marker is the one that aborts.

@@ -1,5 +1,5 @@
 import { viewOf } from '../../base/bytes.ts';
-import { SeededMap } from '../../base/seeded_map.ts';
+import { SeededSet } from '../../base/seeded_map.ts';
 import { CodecFailure } from '../../port/codecs.ts';
 import type { Kernels } from '../../port/kernels.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
@@ -46,7 +46,7 @@ export class FetchedRecords extends RecordWalker {
   readonly #unpackedBytesMax: number;
   /** The aborted transactions that have not begun yet, the next one last. */
   readonly #aborted: { readonly producerId: bigint; readonly firstOffset: number }[];
-  readonly #abortingProducers = new SeededMap<number, true>();
+  readonly #abortingProducers = new SeededSet<number>();
   #offsetAfterBatch = 0;
 
   constructor(
@@ -104,7 +104,7 @@ export class FetchedRecords extends RecordWalker {
     }
     this.#offsetAfterBatch = batch.baseOffset + batch.lastOffsetDelta + 1;
     while (this.#aborted.length > 0 && this.#aborted.at(-1)!.firstOffset < this.#offsetAfterBatch) {
-      this.#abortingProducers.set(Number(this.#aborted.pop()!.producerId), true);
+      this.#abortingProducers.add(Number(this.#aborted.pop()!.producerId));
     }
     if (batch.recordCount === 0) return true;
     if (batch.isControl) this.#takeMarker();

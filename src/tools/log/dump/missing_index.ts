@@ -1,4 +1,4 @@
-import { SeededMap } from '../../../base/seeded_map.ts';
+import { SeededSet } from '../../../base/seeded_map.ts';
 import { directoryOf } from '../../../log/atomic_file.ts';
 import type { ProducerId } from '../../../log/producer_id.ts';
 import { baseOffsetOf, segmentFileName, segmentPath } from '../../../log/segment_names.ts';
@@ -15,7 +15,7 @@ export class MissingIndexCheck {
   readonly #context: DumpContext;
   readonly #marker = new TransactionMarker();
   /** The producers with records behind their last marker. */
-  #open = new SeededMap<ProducerId, true>();
+  #open = new SeededSet<ProducerId>();
   #directory = '';
   #nextOffset = -1;
   /** Base offset of the segment, or -1 if the file is none or was checked already. */
@@ -36,7 +36,7 @@ export class MissingIndexCheck {
 
   /** Forgets the open transactions, because their markers may be among bytes that were not read. */
   forget(): void {
-    this.#open = new SeededMap();
+    this.#open = new SeededSet();
   }
 
   /** Takes the batch at the position of the walk into account. */
@@ -46,7 +46,7 @@ export class MissingIndexCheck {
     if (!header.isValid) return this.forget();
     if (!header.isTransactional) return;
     if (!header.isControl) {
-      if (header.count !== 0) this.#open.set(producerId, true);
+      if (header.count !== 0) this.#open.add(producerId);
       return;
     }
     const isAbort = this.#open.delete(producerId) && this.#marker.read(view, at) && this.#marker.isAbort;
