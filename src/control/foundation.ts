@@ -15,11 +15,12 @@ import type { Authorizer } from '../security/authorizer/authorizer.ts';
 import { ListenerPorts } from '../shard/shard_boot.ts';
 import { PartitionColumnsWriter } from '../shared-memory/partition_columns.ts';
 import { RecoveryPoints } from '../shared-memory/recovery_points.ts';
-import { checkDisplaced, noteGivenUp } from '../log-dirs/given_up.ts';
+import { noteDirectories } from '../log-dirs/directory_note.ts';
 import { openLogDirs, type LogDirs } from '../log-dirs/log_dirs.ts';
 import { findUnknownBroker } from '../log-dirs/unknown_broker.ts';
 import { ClusterMetadata } from './cluster_metadata.ts';
 import type { ControlPorts } from './control_ports.ts';
+import { checkDisplaced } from './logs/displaced_logs.ts';
 import { FoundLogs } from './logs/found_logs.ts';
 import { findLoneFutureLog, warnOfLoneStrays } from './logs/lone_logs.ts';
 import { MembershipGroup } from './seeds/members/membership_group.ts';
@@ -171,8 +172,6 @@ function openMetadata(
 ): string | null {
   const { directories, metadata, localReplicas, replicaDirectories, replacedLogs } = parts;
   let missing: string | null = null;
-  // An only voter calls `applied` during `open`, before this is set. Its log is the newest there is.
-  let storedEndOffset = Infinity;
   metadata.applied = () => {
     const { image } = metadata;
     const isKnown = !config.roles.includes('broker') || image.cluster.brokers.has(config.nodeId);
@@ -180,7 +179,7 @@ function openMetadata(
     missing =
       findUnknownBroker(ports, directories, isKnown, knowsTopic) ??
       // This comes first. `findRefusal` would advise giving up the successor, without saying that the logs here are outdated.
-      checkDisplaced(ports, directories, replicaDirectories.findDisplaced(storedEndOffset)) ??
+      checkDisplaced(ports, directories.all, replicaDirectories.findDisplaced()) ??
       replicaDirectories.findRefusal(foundLogs, metadata.member.isLeaderOlder()) ??
       findLoneFutureLog(ports, directories, localReplicas) ??
       describeLackOfSpace(config, metadata, localReplicas);
@@ -194,7 +193,7 @@ function openMetadata(
         { partitions: vanished },
       );
     }
-    noteGivenUp(ports, directories, config.storage.lostDirectories);
+    noteDirectories(ports, directories, config.storage.lostDirectories, image.features.metadataVersion);
     warnOfLoneStrays(ports, directories, localReplicas);
     if (config.authorizer === null && image.acls.entries.size > 0) {
       const message =
@@ -208,7 +207,6 @@ function openMetadata(
     return failure === null ? null : `Cannot write an offset checkpoint: ${failure.toString()}`;
   };
   const problem = metadata.open();
-  if (problem === null) storedEndOffset = metadata.nextOffset;
   if (problem !== null && missing !== null && metadata.close() === null) restoreCleanMarks(ports, directories);
   return problem;
 }

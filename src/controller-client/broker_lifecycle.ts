@@ -105,6 +105,8 @@ export class BrokerLifecycle {
   readonly #failedDirectories = new Map<Uuid, number>();
   /** −1 while the broker is not registered. */
   #epoch = -1;
+  /** Epoch of the last registration that a controller has called outdated or unknown. */
+  #lostEpoch = -1;
   #hasRegistered = false;
   #isOpened = false;
   #isFenced = true;
@@ -141,7 +143,18 @@ export class BrokerLifecycle {
       this.#silenceEndMs,
       ...this.#failedDirectories.values(),
     ];
-    return Math.min(this.#exchange.nextMs, ...ends);
+    return Math.min(this.#nextRequestMs, ...ends);
+  }
+
+  /**
+   * A broker that has lost its registration first reads in the metadata what has replaced it. If that is a successor with
+   * other log directories, the node ends. A new registration would hide the successor from this start and the next one.
+   */
+  get #nextRequestMs(): number {
+    const { metadata } = this.#options;
+    const lostEpoch = this.#epoch < 0 ? this.#lostEpoch : -1;
+    const isUnread = lostEpoch >= 0 && (metadata.offset() < lostEpoch || metadata.registration()?.epoch === lostEpoch);
+    return isUnread ? Infinity : this.#exchange.nextMs;
   }
 
   /** Epoch of the registration, or −1 while the broker is not registered. */
@@ -155,7 +168,7 @@ export class BrokerLifecycle {
     const effects: BrokerEffect[] = [];
     this.#take(event, nowMs, effects);
     if (!this.#hasEnded) this.#checkTime(nowMs, effects);
-    if (!this.#hasEnded && nowMs >= this.#exchange.nextMs) {
+    if (!this.#hasEnded && nowMs >= this.#nextRequestMs) {
       effects.push({ kind: 'ask', request: this.#request(), number: this.#exchange.begin(nowMs) });
     }
     return effects;
@@ -291,6 +304,7 @@ export class BrokerLifecycle {
   #takeHeartbeat(response: BrokerHeartbeatResponse, nowMs: number, effects: BrokerEffect[]): void {
     const { errorCode, isFenced, shouldShutDown } = response;
     if (errorCode === ErrorCode.STALE_BROKER_EPOCH || errorCode === ErrorCode.BROKER_ID_NOT_REGISTERED) {
+      this.#lostEpoch = this.#epoch;
       this.#epoch = -1;
       this.#isFenced = true;
       if (this.#isStopping) return this.#end(effects, { kind: 'left', why: 'the controller has removed the broker' });

@@ -9,10 +9,10 @@ import { METADATA_VERSION_MAX } from '../metadata/features.ts';
 import { BACKUP_ADVICE } from '../metadata/metadata_start.ts';
 import { METADATA_TOPIC_DIRECTORY } from '../metadata/metadata_topic.ts';
 import { DiskError } from '../port/disk.ts';
+import { readDirectoryNote, type DirectoryNote } from './directory_note.ts';
 import { bootstrapRecords, firstVoterOf, type FormatFacts } from './format_facts.ts';
 import { readFirstRecords } from './first_records.ts';
 import { formatDirectory, newUuid } from './format_directory.ts';
-import { readGivenUp } from './given_up.ts';
 import {
   directoriesOf,
   findConflict,
@@ -73,6 +73,8 @@ export interface LogDirs {
   readonly placed: ReadonlyMap<string, readonly PlacedLog[]>;
   /** Number of partitions in each of `all`. */
   readonly counts: number[];
+  /** As the last start has left it. */
+  readonly note: DirectoryNote;
 }
 
 /**
@@ -91,10 +93,12 @@ export function openLogDirs(ports: StoragePorts, config: NodeConfig): LogDirs | 
   if (typeof inspected === 'string') return inspected;
   const problem = findProblem(ports, inspected, config);
   if (problem !== null) return problem;
-  const placement = placePartitions(ports, inspected, config.storage.directories);
+  const metadata = inspected[0]!;
+  const note = readDirectoryNote(ports, metadata.path);
+  if (note instanceof DiskError) return metadataUnusable(metadata.path, reasonOf(ports, note));
+  const placement = placePartitions(ports, inspected, config.storage.directories, note);
   if (typeof placement === 'string') return placement;
 
-  const metadata = inspected[0]!;
   const known = inspected.find(({ meta }) => meta !== null)?.meta ?? null;
   const { newClusterId } = config;
   if (known === null && newClusterId !== null && !isClusterId(newClusterId)) {
@@ -138,6 +142,7 @@ export function openLogDirs(ports: StoragePorts, config: NodeConfig): LogDirs | 
     all: config.storage.directories.map((path) => prepared.get(path)!),
     metadata: prepared.get(metadata.path)!,
     ...placement,
+    note,
   };
 }
 
@@ -221,6 +226,7 @@ function placePartitions(
   ports: StoragePorts,
   inspected: readonly InspectedDirectory[],
   directories: readonly string[],
+  note: DirectoryNote,
 ): { readonly placed: ReadonlyMap<string, readonly PlacedLog[]>; readonly counts: number[] } | string {
   const placed = new Map<string, PlacedLog[]>();
   const counts = directories.map(() => 0);
@@ -244,7 +250,7 @@ function placePartitions(
       const same = named.find((other) => other.topicId === topicId);
       if (same !== undefined) {
         const paths = [directories[same.directory]!, directories[directory]!];
-        return `Partition ${name} exists in two log directories, ${paths.join(' and ')}. ${adviceForCopies(ports, inspected, paths)}`;
+        return `Partition ${name} exists in two log directories, ${paths.join(' and ')}. ${adviceForCopies(inspected, paths, note)}`;
       }
       named.push({ directory, topicId });
     }
@@ -255,14 +261,12 @@ function placePartitions(
 
 /** Says which of two copies of a partition to give up. No later start would notice the wrong choice. */
 function adviceForCopies(
-  ports: StoragePorts,
   inspected: readonly InspectedDirectory[],
   paths: readonly string[],
+  { lost }: DirectoryNote,
 ): string {
-  const noted = readGivenUp(ports, inspected[0]!.path);
-  const ids = noted instanceof DiskError ? [] : noted;
   const former = inspected.filter(
-    ({ path, meta }) => paths.includes(path) && ids.some((id) => id === meta?.directoryId),
+    ({ path, meta }) => paths.includes(path) && lost.some((id) => id === meta?.directoryId),
   );
   if (former.length !== 1) return 'Move one of the copies away.';
   return `${former[0]!.path} was given up as lost, and lacks the newer records. Move its partitions away, or remove it from log.dirs.`;

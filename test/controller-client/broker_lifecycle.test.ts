@@ -244,7 +244,11 @@ test('a registered broker registers again when the controller has forgotten it',
     broker.start();
     broker.wait();
     broker.answerHeartbeat({ errorCode });
-    broker.wait();
+    broker.nowMs += 60_000;
+    broker.step({ kind: 'applied' });
+    equal(broker.asked, null as ControllerRequest | null, 'it has not read what has become of its registration');
+    broker.registration = null;
+    broker.step({ kind: 'applied' });
     equal(broker.asked?.apiKey, ApiKey.BrokerRegistration);
     broker.answerRegistration(ErrorCode.NONE, 90);
     equal(broker.heartbeat?.brokerEpoch, 90);
@@ -260,6 +264,7 @@ test('a registered broker survives any absence of the controllers, but not a sec
   }
   broker.wait();
   broker.answerHeartbeat({ errorCode: ErrorCode.STALE_BROKER_EPOCH });
+  broker.registration = { ...registered, epoch: 30, incarnationId: topicId(2) };
   broker.wait();
   const sinceMs = broker.nowMs;
   while (broker.asked !== null) {

@@ -269,9 +269,9 @@ test('says which of two copies of a partition is on a disk that was given up', (
   const { all } = opened(machine, '/a,/b,/c');
   putFile(machine.disk, METADATA_SEGMENT, '');
   for (const path of ['/a', '/b']) machine.disk.makeDirectory(`${path}/orders-0`);
-  putFile(machine.disk, '/a/millrace-lost-directories', all[2]!.id);
+  putFile(machine.disk, '/a/millrace-directories', `used ${all[1]!.id}\nlost ${all[2]!.id}\n`);
   match(rejection(machine, '/a,/b,/c'), /Move one of the copies away/);
-  putFile(machine.disk, '/a/millrace-lost-directories', all[1]!.id);
+  putFile(machine.disk, '/a/millrace-directories', `lost ${all[1]!.id}\n`);
   match(rejection(machine, '/a,/b,/c'), /\/a and \/b\. \/b was given up as lost/);
 });
 

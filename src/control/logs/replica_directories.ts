@@ -17,9 +17,9 @@ import type { MetadataImage } from '../../metadata/metadata_image.ts';
 import { PartitionState, type PartitionValues } from '../../shared-memory/partition_columns.ts';
 import { replicaState, RowSnapshot } from '../../shared-memory/partition_table.ts';
 import type { ThreadMemory } from '../../shared-memory/thread_memory.ts';
-import type { Displaced } from '../../log-dirs/given_up.ts';
-import type { LogDirs } from '../../log-dirs/log_dirs.ts';
+import type { LogDir, LogDirs } from '../../log-dirs/log_dirs.ts';
 import { findOlderDirectories } from '../registration/former_process.ts';
+import type { DisplacedLogs } from './displaced_logs.ts';
 import { refusalOfEmptyLeader, type LostLog } from './empty_leader.ts';
 import type { FoundLogs } from './found_logs.ts';
 import type { TopicConfigs } from './topic_configs.ts';
@@ -45,8 +45,9 @@ export class ReplicaDirectories {
   readonly #activeControllerId: () => number;
   /** Rows of partitions without a log in any directory that could be read. */
   readonly #withoutLog: ReadonlySet<number>;
-  /** Directories that were online when the node registered the last time, and are not now. */
+  /** Directories that the former process has used, and that are not online now. */
   #gone: readonly Uuid[] = [];
+  #formerEpoch = -1;
   #hasVanished = false;
   /** Log directories, by index, whose replicas had better leave their ISRs (`directory_health.ts`). */
   readonly #unfit = new Map<number, { readonly isHanging: boolean }>();
@@ -80,11 +81,11 @@ export class ReplicaDirectories {
    */
   findRefusal(foundLogs: LostLogSigns, isControllerOlder: boolean | null = null): string | null {
     const online = this.#onlineIds();
-    const registered = this.#image.cluster.brokers.get(this.#config.nodeId)?.logDirectories ?? [];
-    this.#gone = registered.filter((id) => !online.has(id));
+    this.#formerEpoch = this.#image.cluster.brokers.get(this.#config.nodeId)?.epoch ?? -1;
+    this.#gone = this.#formerIds.filter((id) => !online.has(id));
     const missing = new Set<Uuid>();
     const partitions: string[] = [];
-    for (const [name, state] of this.#partitions((slot) => this.#withoutLog.has(slot))) {
+    for (const { name, state } of this.#partitions((slot) => this.#withoutLog.has(slot))) {
       const candidates = this.#missingFor(state);
       for (const id of candidates) missing.add(id);
       if (candidates.length > 0) partitions.push(name);
@@ -98,12 +99,12 @@ export class ReplicaDirectories {
     return refusalOfEmptyLeader(this.#config.nodeId, this.#lostLogs(foundLogs, online), brokers, this.#hasFailed);
   }
 
-  /** Yields the names and states of the partitions in the chosen rows. The state object is reused. */
-  *#partitions(isChosen: (slot: number) => boolean): Iterable<[string, PartitionValues]> {
+  /** Yields the partitions in the chosen rows. The state object is reused. */
+  *#partitions(isChosen: (slot: number) => boolean): Iterable<{ slot: number; name: string; state: PartitionValues }> {
     for (const topic of this.#image.topics()) {
       for (const [partition, slot] of topic.slots.entries()) {
         if (!isChosen(slot) || !this.#memory.columns.read(slot, this.#state)) continue;
-        yield [formatDirectoryName(topic.name, partition), this.#state];
+        yield { slot, name: formatDirectoryName(topic.name, partition), state: this.#state };
       }
     }
   }
@@ -118,11 +119,11 @@ export class ReplicaDirectories {
     const add = (name: string, { replicas, isr, eligibleLeaderReplicas, lastKnownElr }: PartitionValues): void => {
       lost.push({ name, state: { replicas, isr, eligibleLeaderReplicas, lastKnownElr } });
     };
-    for (const [name, state] of this.#partitions((slot) => this.#withoutLog.has(slot))) {
+    for (const { name, state } of this.#partitions((slot) => this.#withoutLog.has(slot))) {
       if (this.#hasFailed && !online.has(this.#recordedFor(state))) continue;
       if (foundLogs.hasVanished(name) || !this.#isInKeptDirectory(state, kept)) add(name, state);
     }
-    for (const [name, state] of this.#partitions((slot) => !this.#withoutLog.has(slot))) {
+    for (const { name, state } of this.#partitions((slot) => !this.#withoutLog.has(slot))) {
       if (foundLogs.isEmptied(name)) add(name, state);
     }
     return lost;
@@ -130,7 +131,7 @@ export class ReplicaDirectories {
 
   #isInKeptDirectory(state: PartitionValues, kept: ReadonlySet<Uuid>): boolean {
     const recorded = this.#recordedFor(state);
-    return isAssigned(recorded) && !isLost(recorded) ? kept.has(recorded) : this.#gone.length === 0 && kept.size > 0;
+    return isKnown(recorded) ? kept.has(recorded) : this.#gone.length === 0 && kept.size > 0;
   }
 
   /**
@@ -168,42 +169,47 @@ export class ReplicaDirectories {
     return names.length === 0 ? null : shortened(names);
   }
 
-  /**
-   * Returns the partitions whose directory is missing or offline and not given up, but which have a log in another one.
-   * Somebody has moved them, or a former disk is back.
-   *
-   * @param storedEndOffset where the metadata log ended before this start has fetched anything
-   */
-  findDisplaced(storedEndOffset: number): Displaced | null {
+  /** Returns the partitions whose directory is missing or offline and not given up, but which have a log in another one. */
+  findDisplaced(): DisplacedLogs | null {
     const { nodeId, storage } = this.#config;
-    const directories = this.#directories;
     const online = this.#onlineIds();
+    const former = this.#formerIds;
+    const { epoch = -1, logDirectories = [] } = this.#image.cluster.brokers.get(nodeId) ?? {};
     const missing = new Set<Uuid>();
-    const places = new Set<number>();
+    const strangers = new Set<LogDir>();
     const names: string[] = [];
-    for (const [name, state] of this.#partitions((slot) => !this.#withoutLog.has(slot))) {
+    for (const { slot, name, state } of this.#partitions((slot) => !this.#withoutLog.has(slot))) {
+      if (!state.replicas.includes(nodeId)) continue;
+      const holder = this.#directories.all[this.#memory.table.row(slot).logDirectory]!;
+      const isStranger = !former.includes(holder.id);
       const recorded = this.#recordedFor(state);
-      if (!isAssigned(recorded) || isLost(recorded) || online.has(recorded)) continue;
-      const logs = directories.placed.get(name);
-      if (logs === undefined || storage.lostDirectories.includes(recorded)) continue;
-      for (const { directory } of logs) places.add(directory);
-      missing.add(recorded);
+      // If the metadata names no directories, a log in another one than before can be from any that is gone.
+      const origins = isKnown(recorded) ? [recorded] : isStranger && logDirectories.length === 0 ? former : [];
+      const absent = origins.filter((id) => !online.has(id) && !storage.lostDirectories.includes(id));
+      if (absent.length === 0) continue;
+      for (const id of absent) missing.add(id);
+      // The mark of the last stop shows that the whole directory was copied.
+      if (isStranger && (epoch < 0 || holder.cleanBrokerEpoch !== epoch)) strangers.add(holder);
       names.push(name);
     }
-    if (names.length === 0) return null;
-    // A broker's epoch is the offset of its registration. An empty metadata log has no age, but the mark of a clean stop has.
-    const { epoch = -1, logDirectories = [] } = this.#image.cluster.brokers.get(nodeId) ?? {};
-    const closedEarlier = findOlderDirectories({ nodeId, image: this.#image, directories });
-    const isOlder = (place: number): boolean =>
-      storedEndOffset > 0 ? storedEndOffset <= epoch : closedEarlier.includes(place);
-    const idOf = (place: number): Uuid => directories.all[place]!.id;
-    const older = [...places].filter(isOlder).map(idOf);
-    const superseded = older.filter((id) => !logDirectories.includes(id));
-    return { partitions: shortened(names), missing: [...missing], holders: [...places].map(idOf), superseded };
+    return names.length === 0
+      ? null
+      : { partitions: shortened(names), missing: [...missing], strangers: [...strangers] };
+  }
+
+  /** Ids of the directories that the broker's former process has used. */
+  get #formerIds(): readonly Uuid[] {
+    const registered = this.#image.cluster.brokers.get(this.#config.nodeId)?.logDirectories ?? [];
+    return registered.length > 0 ? registered : this.#directories.note.used;
   }
 
   #onlineIds(): Set<Uuid> {
     return new Set(this.#directories.all.filter(({ failure }) => failure === null).map(({ id }) => id));
+  }
+
+  /** Epoch of the registration with which `findRefusal` has compared the directories. −1 if there was none. */
+  get formerEpoch(): number {
+    return this.#formerEpoch;
   }
 
   /** Whether `findVanished` has found any. This node must then not be elected for having stopped cleanly. */
@@ -324,8 +330,7 @@ export class ReplicaDirectories {
   #missingFor(state: PartitionValues): readonly Uuid[] {
     const recorded = this.#recordedFor(state);
     const isThere = this.#directories.all.some(({ id }) => id === recorded);
-    const isKnown = isAssigned(recorded) && !isLost(recorded);
-    const candidates = !isKnown ? this.#gone : isThere ? [] : [recorded];
+    const candidates = !isKnown(recorded) ? this.#gone : isThere ? [] : [recorded];
     return candidates.filter((id) => !this.#config.storage.lostDirectories.includes(id));
   }
 
@@ -333,14 +338,13 @@ export class ReplicaDirectories {
     const { all } = this.#directories;
     const { nodeId } = this.#config;
     const registered = this.#image.cluster.brokers.get(nodeId);
-    if (registered !== undefined && !all.some(({ id }) => registered.logDirectories.includes(id))) {
+    const former = this.#formerIds;
+    if (registered !== undefined && !all.some(({ id }) => former.includes(id))) {
       return this.#messageOfConflict(registered, ids);
     }
     const used = this.#usedIds();
     // A directory that the broker has registered is mounted, even if it has no partitions.
-    const empty = all
-      .filter(({ id }) => !used.has(id) && registered?.logDirectories.includes(id) !== true)
-      .map(({ path }) => path);
+    const empty = all.filter(({ id }) => !used.has(id) && !former.includes(id)).map(({ path }) => path);
     const advice =
       empty.length === 0
         ? 'Add the missing directory to log.dirs again.'
@@ -372,6 +376,11 @@ export class ReplicaDirectories {
 function shortened(names: readonly string[]): string {
   const more = names.length - NAMES_SHOWN;
   return names.slice(0, NAMES_SHOWN).join(', ') + (more > 0 ? ` and ${more} more` : '');
+}
+
+/** Whether the metadata names a real directory. */
+function isKnown(directory: Uuid): boolean {
+  return isAssigned(directory) && !isLost(directory);
 }
 
 function isAssigned(directory: Uuid): boolean {

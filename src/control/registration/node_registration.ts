@@ -51,8 +51,6 @@ export interface NodeRegistrationOptions {
   readonly isDecommissioning: () => boolean;
   /** The broker leads its partitions, and clients are told of it. */
   readonly unfenced: () => void;
-  /** Notes that a later process of this node has replaced these log directories. Blocks. */
-  readonly superseded: (ids: readonly Uuid[]) => void;
   /** The node must end. */
   readonly failed: (why: string) => void;
 }
@@ -70,8 +68,6 @@ export class NodeRegistration {
   #foundCleanEpoch: number | null = null;
   readonly #state = new PartitionState();
   #isOpened = false;
-  /** Whether the metadata has shown a registration of this process. That of another process is then a later one. */
-  #wasRegistered = false;
   /** A later process with this node's id and other log directories. */
   #successor: Pick<RegisteredProcess, 'endpoints'> | null = null;
   #lacksDirectories = false;
@@ -166,14 +162,11 @@ export class NodeRegistration {
     if (this.#broker !== null && nowMs >= this.#broker.nextMs) this.#step({ kind: 'tick' });
   }
 
-  /** Looks for a successor after each record, because the next one may be a new registration of this process. */
+  /** Looks for a successor after each record, because the next one may unregister it. */
   brokerChanged(): void {
-    const { metadata, config, directories, hosted } = this.#options;
+    const { metadata, config, directories, replicaDirectories, hosted } = this.#options;
     const present = metadata.image.cluster.brokers.get(config.nodeId);
-    if (present === undefined) return;
-    const isOwn = present.incarnationId === directories.incarnationId;
-    this.#wasRegistered ||= isOwn;
-    if (isOwn || !this.#wasRegistered || hosted.size === 0) return;
+    if (present === undefined || present.epoch <= replicaDirectories.formerEpoch || hosted.size === 0) return;
     // A copy of these directories is no successor, nor is the disk that this start has given up.
     const known = [...directories.all.map(({ id }) => id), ...config.storage.lostDirectories];
     const { logDirectories } = present;
@@ -183,7 +176,7 @@ export class NodeRegistration {
   /** This thread has applied further metadata. */
   applied(): void {
     const { metadata, config, replicaDirectories } = this.#options;
-    this.#endIfReplaced();
+    if (this.#successor !== null) return this.#endAsReplaced(this.#successor);
     this.#step({ kind: 'applied' });
     // A running broker registers its directories when `metadata.version` is raised. Its replicas can then be assigned to them.
     const lacked = this.#lacksDirectories;
@@ -246,16 +239,11 @@ export class NodeRegistration {
     this.#step({ kind: 'stop' });
   }
 
-  /**
-   * Ends a broker that was replaced while it was frozen or cut off. It would take over when its successor restarts, and
-   * hide the newer records. Its metadata log is up to date now, so only the note can stop its next start.
-   */
-  #endIfReplaced(): void {
-    const { config, directories, superseded, failed } = this.#options;
-    if (this.#successor === null) return;
-    const address = this.#successor.endpoints.map(({ host, port }) => `${host}:${port}`).join(', ');
+  /** Ends a broker that was replaced while it was frozen or cut off. It would take over when its successor restarts. */
+  #endAsReplaced({ endpoints }: Pick<RegisteredProcess, 'endpoints'>): void {
+    const { config, failed } = this.#options;
+    const address = endpoints.map(({ host, port }) => `${host}:${port}`).join(', ');
     this.#successor = null;
-    superseded(directories.all.map(({ id }) => id));
     failed(
       `This broker was replaced: the one at ${address} has registered with node.id=${config.nodeId} and other log ` +
         'directories, so the logs here lack the newer records. Keep this node stopped, unless the other one is a mistake.',

@@ -1,6 +1,5 @@
 import type { ThreadCalls } from '../../calls/thread_calls.ts';
 import type { NodeConfig } from '../../config/node_config.ts';
-import { noteSuperseded } from '../../log-dirs/given_up.ts';
 import { ListenerPorts } from '../../shard/shard_boot.ts';
 import type { ControlPorts } from '../control_ports.ts';
 import type { Foundation } from '../foundation.ts';
@@ -49,7 +48,6 @@ export function buildRegisteredNode(options: RegisteredNodeOptions): RegisteredN
     ask: (request, answered) => link.ask(request, answered),
     isDecommissioning: options.isDecommissioning,
     unfenced: options.unfenced,
-    superseded: (ids) => noteSuperseded(ports, foundation.directories, ids),
     failed: options.failed,
   });
   const elections = new LogElections({ ports, config, foundation, calls, registration, wake });

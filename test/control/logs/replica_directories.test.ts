@@ -7,12 +7,15 @@ import { NodeRegistration } from '../../../src/control/registration/node_registr
 import { cleanShutdownName } from '../../../src/log/clean_shutdown.ts';
 import { parseDirectoryName } from '../../../src/log/directory_name.ts';
 import { LOST_DIRECTORY, LOST_UNDER_KAFKA, UNASSIGNED_DIRECTORY } from '../../../src/metadata/cluster_image.ts';
+import { METADATA_VERSION_OF } from '../../../src/metadata/features.ts';
 import { IGNORED_CHANGES } from '../../../src/metadata/metadata_changes.ts';
 import type { MetadataImage } from '../../../src/metadata/metadata_image.ts';
 import { DiskError, type Disk } from '../../../src/port/disk.ts';
 import type { PartitionState, PartitionValues } from '../../../src/shared-memory/partition_columns.ts';
 import { replicaState } from '../../../src/shared-memory/partition_table.ts';
 import type { ThreadMemory } from '../../../src/shared-memory/thread_memory.ts';
+import { formatDirectory } from '../../../src/log-dirs/format_directory.ts';
+import { bootstrapRecords } from '../../../src/log-dirs/format_facts.ts';
 import type { LogDirs } from '../../../src/log-dirs/log_dirs.ts';
 import { apply, imageWithColumns, partition, topic, topicId } from '../../metadata/metadata_fixture.ts';
 import { steadyDisk } from '../../simulation/ports/disk_faults.ts';
@@ -20,6 +23,9 @@ import { Internet } from '../../simulation/ports/internet.ts';
 import { drawNetworkOptions, drawProcessOptions } from '../../simulation/options.ts';
 import { clientPort, nodeConfig, product, roomySettings } from '../../simulation/product.ts';
 import { SimNode } from '../../simulation/sim_node.ts';
+import { SimClock } from '../../simulation/ports/sim_clock.ts';
+import { SimEntropy } from '../../simulation/ports/sim_entropy.ts';
+import { simKernels } from '../../simulation/ports/sim_kernels.ts';
 import { SimThread } from '../../simulation/ports/sim_thread.ts';
 import { SimWorkload } from '../../simulation/clients/sim_workload.ts';
 import { World } from '../../simulation/ports/world.ts';
@@ -52,6 +58,22 @@ class Machine {
     this.node.config = { ...config, storage: { ...storage, lostDirectories } };
   }
 
+  format(metadataVersion: number): void {
+    const { wall, log } = this.node;
+    const clock = new SimClock(new SimThread(this.#world, 'format'), wall);
+    const ports = {
+      disk: this.disk,
+      clock,
+      kernels: simKernels,
+      entropy: new SimEntropy(this.#world.random.fork()),
+      log,
+    };
+    const facts = { clusterId: topicId(1), nodeId: this.node.config.nodeId, isController: true, voterEndpoints: null };
+    const bootstrap = bootstrapRecords(metadataVersion);
+    assert.equal(this.disk.makeDirectory('/data'), null);
+    assert.equal(typeof formatDirectory(ports, '/data', true, { ...facts, metadataVersion, bootstrap }), 'string');
+  }
+
   /** Starts the node. Returns null, or the error message if it cannot start. */
   start(): string | null {
     const { node } = this;
@@ -80,8 +102,9 @@ class Machine {
 }
 
 /** Starts a node with two directories, creates a topic in them, and stops the node. */
-function withTopic(): Machine {
+function withTopic(metadataVersion?: number): Machine {
   const machine = new Machine(2);
+  if (metadataVersion !== undefined) machine.format(metadataVersion);
   assert.equal(machine.start(), null);
   machine.createTopic();
   machine.stop();
@@ -156,11 +179,11 @@ test('the node does not start if a disk that was given up returns in the place o
   assert.equal(machine.start(), null);
   machine.stop();
   mount();
-  machine.node.disk.faults.arm({ operations: ['open'], path: '/data/millrace-lost-directories', effect: EIO });
-  assert.match(machine.start()!, /^Cannot tell whether a lost log directory is back/);
+  machine.node.disk.faults.arm({ operations: ['open'], path: '/data/millrace-directories', effect: EIO });
+  assert.match(machine.start()!, /^Cannot use \/data, the directory of the metadata log: .*millrace-directories/);
   for (const lost of [[formerId], []]) {
     machine.configure(2, lost);
-    assert.match(machine.start()!, /^Log directory \/other was given up .* newer records of t-\d, t-\d are in/);
+    assert.match(machine.start()!, /^Log directory \/other is outdated.* newer records of t-\d, t-\d are in/);
   }
   for (const lost of [[idIn(machine.start())], []]) {
     machine.configure(2, lost);
@@ -169,7 +192,7 @@ test('the node does not start if a disk that was given up returns in the place o
   }
   assert.equal(machine.disk.rename('/other', '/unmounted'), null);
   assert.equal(machine.disk.rename('/mount-point', '/other'), null);
-  assert.match(machine.start()!, /was given up/, 'the successor has been given up in its turn');
+  assert.match(machine.start()!, /is outdated/, 'the successor has been given up in its turn');
 });
 
 test('a disk that was given up is refused even if it and its successor have been offline', () => {
@@ -187,7 +210,7 @@ test('a disk that was given up is refused even if it and its successor have been
   machine.configure(2);
   runWithFailedDisk();
   mount();
-  assert.match(machine.start()!, /^Log directory \/other was given up/);
+  assert.match(machine.start()!, /^Log directory \/other is outdated/);
 });
 
 /** Gives up `/other`, whose disk is then `/unmounted`, and starts the node once with its successor. */
@@ -209,14 +232,14 @@ test('a disk that was given up is named even if it lacks a partition of its succ
   const { machine, mount } = withSuccessor();
   mount();
   assert.equal(machine.disk.rename(`/other/${machine.partitionsIn('/other')[0]}`, '/removed'), null);
-  assert.match(machine.start()!, /^Log directory \/other was given up/);
+  assert.match(machine.start()!, /^Log directory \/other is outdated/);
 });
 
 test('a disk that was given up is refused beside a successor that is offline', () => {
   const { machine } = withSuccessor();
   addFormerDisk(machine, ['/data', '/other']);
   machine.node.disk.faults.arm({ operations: ['open'], path: '/other/.millrace', effect: EIO });
-  assert.match(machine.start()!, /^Log directory \/unmounted was given up .* offline now\. Repair \/other,/);
+  assert.match(machine.start()!, /^Log directory \/unmounted is outdated.* offline now\. Repair \/other,/);
 });
 
 test('a disk that was given up and emptied does not keep partitions from moving between others', () => {
@@ -243,6 +266,52 @@ test('the node warns once of partitions that were moved out of a directory that 
     warnings.map(({ fields }) => fields.partitions),
     [moved.join(', ')],
   );
+});
+
+/** Formats a new disk for `/other`, and moves the chosen files of the former one there. */
+function moveToNewDisk(machine: Machine, isMoved: (name: string) => boolean): void {
+  unmount(machine);
+  assert.match(machine.start()!, /^Cannot find the log directory/);
+  const entries = machine.disk.list('/unmounted');
+  assert.ok(!(entries instanceof DiskError));
+  for (const { name } of entries) {
+    if (name !== 'meta.properties' && isMoved(name)) {
+      assert.equal(machine.disk.rename(`/unmounted/${name}`, `/other/${name}`), null);
+    }
+  }
+}
+
+test('logs can move to a new disk, alone or with all that a clean stop has left', () => {
+  for (const isMoved of [(name: string) => parseDirectoryName(name) !== null, () => true]) {
+    const machine = withTopic();
+    moveToNewDisk(machine, isMoved);
+    assert.equal(machine.start(), null);
+  }
+});
+
+test('logs that come with checkpoints but without the mark of the last stop need a confirmation', () => {
+  const machine = withTopic();
+  moveToNewDisk(machine, (name) => name !== cleanShutdownName);
+  const rejection = machine.start()!;
+  assert.match(rejection, /is outdated.* If you have moved the logs from there yourself/);
+  machine.configure(2, [idIn(rejection)]);
+  assert.equal(machine.start(), null);
+  assert.equal(machine.partitionsIn('/other').length, 2);
+});
+
+test('I1: missing and returning disks are noticed although the metadata.version has no directories', () => {
+  const machine = withTopic(METADATA_VERSION_OF.directoryAssignment - 1);
+  const mount = unmount(machine);
+  assert.match(machine.start()!, /^Cannot find the log directory .* contains t-\d, t-\d\. Mount its disk \(\/other is/);
+  machine.configure(2, [idIn(machine.start())]);
+  assert.equal(machine.start(), null);
+  machine.stop();
+  machine.configure(2);
+  mount();
+  assert.match(machine.start()!, /^Log directory \/other is outdated/);
+  assert.equal(machine.disk.rename('/other', '/unmounted'), null);
+  assert.equal(machine.disk.rename('/mount-point', '/other'), null);
+  assert.equal(machine.start(), null);
 });
 
 test('the node remembers the directory of a partition while the directory is offline', () => {
@@ -345,24 +414,6 @@ test('an only controller that has lost its partitions does not wait for its own 
   const older = 'dAelGtOjRhKLeF5-HhuOTA';
   assert.match(refusalOfEmptyLog(older, {}, { controllerId: 2, isConfirmed: false })!, /millrace\.lost\.directories=/);
   assert.equal(refusalOfEmptyLog(older, {}, { controllerId: 2 }), null);
-});
-
-test('without a metadata log, the mark of a clean stop tells a former disk from one that logs were moved to', () => {
-  const [registeredId, presentId] = [topicId(8), topicId(9)];
-  const state = { replicas: [2], directories: [registeredId] };
-  const brokers = new Map([[2, { epoch: 5, logDirectories: [registeredId] }]]);
-  const placed = new Map([['t-0', [{ directory: 0 }]]]);
-  const supersededAfter = (cleanBrokerEpoch: number): readonly string[] =>
-    new ReplicaDirectories(
-      { nodeId: 2, storage: { lostDirectories: [] } } as unknown as NodeConfig,
-      { cluster: { brokers }, topics: () => [{ name: 't', slots: [0] }] } as unknown as MetadataImage,
-      { columns: { read: (_slot: number, into: object) => Object.assign(into, state) } } as unknown as ThreadMemory,
-      { all: [{ id: presentId, failure: null, cleanBrokerEpoch }], placed } as unknown as LogDirs,
-      new Set(),
-      SETTINGS,
-      () => 1,
-    ).findDisplaced(0)!.superseded;
-  assert.deepEqual([4, 5, -1].map(supersededAfter), [[presentId], [], []]);
 });
 
 test('a node that uses the node.id of another one is told so, and not to give up the data of that node', () => {

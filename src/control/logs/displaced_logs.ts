@@ -1,0 +1,53 @@
+/**
+ * Judges logs that are in another directory than the metadata says, while that directory is missing or offline. Either somebody has
+ * moved them, or a former disk is back. The logs of a former disk would hide all records that were written since.
+ */
+import type { Uuid } from '../../base/uuid.ts';
+import { isMarkedRunning } from '../../log/clean_shutdown.ts';
+import type { LogDir } from '../../log-dirs/log_dirs.ts';
+import type { Disk } from '../../port/disk.ts';
+import type { ControlPorts } from '../control_ports.ts';
+
+export interface DisplacedLogs {
+  /** Names of the partitions, for a message. */
+  readonly partitions: string;
+  /** The directories in which the broker has last had them. */
+  readonly missing: readonly Uuid[];
+  /** The directories that have their logs now, and of which nothing shows that the broker's last process has used them. */
+  readonly strangers: readonly LogDir[];
+}
+
+/** Returns an error message if a former disk is back. Otherwise it only warns. Blocks. */
+export function checkDisplaced(
+  { disk, log }: Pick<ControlPorts, 'disk' | 'log'>,
+  all: readonly LogDir[],
+  displaced: DisplacedLogs | null,
+): string | null {
+  if (displaced === null) return null;
+  const { partitions, missing, strangers } = displaced;
+  const former = strangers.find((directory) => wasUsed(disk, directory));
+  if (former === undefined) {
+    log.warn(MOVED, { partitions });
+    return null;
+  }
+  const failed = all.find(({ id }) => missing.includes(id));
+  const advice =
+    failed === undefined
+      ? 'which is missing now. Put that back in its place.'
+      : `which is offline now. Repair ${failed.path}, and remove ${former.path} from log.dirs.`;
+  return (
+    `Log directory ${former.path} is outdated, because this broker has run without it. The newer records of ${partitions} are in ` +
+    `the directory with directory.id=${missing.join(' or ')}, ${advice} If you have moved the logs from there yourself, or want ` +
+    `to go on without the newer records, set millrace.lost.directories=${missing.join(',')}.`
+  );
+}
+
+/** Whether any broker has run on the directory, be it Apache Kafka. One that is only formatted has none of these files. */
+function wasUsed(disk: Disk, { path, isClean, cleanBrokerEpoch }: LogDir): boolean {
+  const hasCheckpoint = CHECKPOINTS.some((name) => disk.exists(`${path}/${name}`));
+  return hasCheckpoint || isClean || cleanBrokerEpoch >= 0 || isMarkedRunning(disk, path);
+}
+
+const CHECKPOINTS = ['recovery-point-offset-checkpoint', 'replication-offset-checkpoint'];
+const MOVED =
+  'the log directory of these partitions is missing or offline, so the node uses their logs from another one; that is harmless if you have moved them. Otherwise stop the node, and put the missing directory back';

@@ -1,0 +1,72 @@
+/** A file beside the metadata log, with those facts about this node's log directories that the metadata does not keep. */
+import type { Uuid } from '../base/uuid.ts';
+import { readWholeFile, replaceFile } from '../log/atomic_file.ts';
+import { METADATA_VERSION_OF } from '../metadata/features.ts';
+import { DiskError } from '../port/disk.ts';
+import { bootstrapCheckpointPath } from './first_records.ts';
+import type { StoragePorts } from './storage_ports.ts';
+
+export interface DirectoryNote {
+  /** The directories of the last start. Empty from `metadata.version` 3.7-IV2 on, where the broker's registration has them. */
+  readonly used: readonly Uuid[];
+  /** The directories that `millrace.lost.directories` has given up, and that no start has used since. */
+  readonly lost: readonly Uuid[];
+}
+
+/** What a start has found, once it knows that it goes on. */
+interface StartedDirectories {
+  readonly all: readonly { readonly id: Uuid; readonly failure: string | null }[];
+  readonly metadata: { readonly path: string };
+  readonly note: DirectoryNote;
+}
+
+/** Blocks. */
+export function readDirectoryNote({ disk, kernels }: Ports, metadataPath: string): DirectoryNote | DiskError {
+  const path = pathIn(metadataPath);
+  const bytes = disk.exists(path) ? readWholeFile(disk, path) : new Uint8Array();
+  if (bytes instanceof DiskError) return bytes;
+  const lines = [...kernels.decodeText(bytes, 0, bytes.length).matchAll(/^(used|lost) (\S+)/gm)];
+  const idsOf = (kind: string): Uuid[] => lines.filter((line) => line[1] === kind).map((line) => line[2]!);
+  return { used: idsOf('used'), lost: idsOf('lost') };
+}
+
+/**
+ * Brings the note up to date. A failure is only logged, because the disk may just be full. Blocks.
+ *
+ * @param givenUp `millrace.lost.directories`
+ * @param metadataVersion 0 if the first leader of a new cluster has not written it yet
+ */
+export function noteDirectories(
+  { disk, kernels, log }: Ports,
+  { all, metadata, note }: StartedDirectories,
+  givenUp: readonly Uuid[],
+  metadataVersion: number,
+): void {
+  // Only a format for an older release writes that checkpoint.
+  const keepsUsed =
+    metadataVersion === 0
+      ? disk.exists(bootstrapCheckpointPath(metadata.path))
+      : metadataVersion < METADATA_VERSION_OF.directoryAssignment;
+  const online = all.filter(({ failure }) => failure === null).map(({ id }) => id);
+  const lost = [...note.lost, ...givenUp].filter((id) => !online.includes(id));
+  // The id of a failed directory may be unreadable, so it can be any of the former ones.
+  const failed = online.length === all.length ? [] : note.used.filter((id) => !lost.includes(id));
+  const text = textOf({ used: keepsUsed ? [...online, ...failed] : [], lost });
+  if (text === textOf(note)) return;
+  const why = replaceFile(disk, pathIn(metadata.path), kernels.encodeText(text))?.toString();
+  if (why !== undefined) log.warn(UNNOTED, { why });
+}
+
+function textOf({ used, lost }: DirectoryNote): string {
+  const lines = [...used.map((id) => `used ${id}\n`), ...lost.map((id) => `lost ${id}\n`)];
+  return [...new Set(lines)].toSorted().join('');
+}
+
+function pathIn(metadataPath: string): string {
+  return `${metadataPath}/millrace-directories`;
+}
+
+type Ports = Pick<StoragePorts, 'disk' | 'kernels' | 'log'>;
+
+const UNNOTED =
+  'cannot note the ids of the log directories; before the next start, check that the right disks are mounted';
