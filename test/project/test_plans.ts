@@ -110,6 +110,7 @@ const clusterSuites = select(
     'brokers',
     'cluster',
     'empty_leaders',
+    'former_disks',
     'forming',
     'members',
     'operations',

@@ -49,6 +49,8 @@ export class Machine {
   isClone = false;
   /** True if the operator knows that a log directory is lost, and confirms that when a start asks for it. */
   hasLostDirectory = false;
+  /** True if its disk has got a backup, which can have a log directory that was lost and replaced since. */
+  isRestored = false;
   /** True while the node may refuse to run, because of what was done to it. A crash is never allowed. */
   mayRefuse = false;
   /** The message with which the node has refused to run, if it was allowed to. It is not started again then. */
@@ -159,7 +161,8 @@ export class Machine {
     if (expected) return;
     const advised = ADVICE.exec(reason)?.[1]?.split(',');
     const hasCrashed = code === CRASH;
-    if (advised !== undefined && this.hasLostDirectory) {
+    const isPlausible = this.hasLostDirectory && (this.isRestored || !reason.includes(' is outdated'));
+    if (advised !== undefined && isPlausible) {
       this.file = { ...this.file, lostDirectories: [...this.file.lostDirectories, ...advised] };
       this.#failedStarts = 0;
     } else if (this.mayRefuse && !hasCrashed) {

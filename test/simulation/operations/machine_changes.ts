@@ -55,4 +55,5 @@ export function loseDirectory(site: Site, machine: Machine): void {
 export function restoreBackup(site: Site, machine: Machine): void {
   site.note('disk restored', machine.name);
   site.ledger.strike([machine], () => restore(machine.node.disk, site.backups.get(machine)!));
+  machine.isRestored = true;
 }

@@ -144,6 +144,7 @@ function moveNode(site: Site): void {
   const machine = fleet.add({ ...former.file, hasMoved: true });
   site.note('node moved', `from ${former.name} to ${machine.name}`);
   machine.hasLostDirectory = former.hasLostDirectory;
+  machine.isRestored = former.isRestored;
   ledger.strike([former, machine], () => {
     restore(machine.node.disk, copyOf(former.node.disk));
     former.node.disk.replace();

@@ -1,6 +1,7 @@
 import { assignmentBugs } from '../assignment/planted_bugs.ts';
 import { electionBugs } from '../elections/planted_bugs.ts';
 import { emptyLeaderBugs } from '../empty_leaders/planted_bugs.ts';
+import { formerDiskBugs } from '../former_disks/planted_bugs.ts';
 import { operationsBugs } from '../operations/planted_bugs.ts';
 import { acknowledgedBeforeSynced } from './acknowledged_before_synced.ts';
 import { acknowledgedBeforeWritten } from './acknowledged_before_written.ts';
@@ -100,6 +101,7 @@ export const allPlantedBugs: readonly PlantedBug[] = [
   ...stallBugs,
   ...operationsBugs,
   ...emptyLeaderBugs,
+  ...formerDiskBugs,
   ...securityBugs,
 ];
 

@@ -7,6 +7,7 @@ import { compactionSuite } from './compaction.ts';
 import { consensusSuite } from './consensus.ts';
 import { electionsSuite } from '../elections/suite.ts';
 import { emptyLeadersSuite } from '../empty_leaders/suite.ts';
+import { formerDisksSuite } from '../former_disks/suite.ts';
 import { formingSuite } from './forming.ts';
 import { formatSuite } from './format.ts';
 import { groupsSuite } from './groups.ts';
@@ -50,6 +51,7 @@ export const allSuites: readonly Suite[] = [
   stallsSuite,
   operationsSuite,
   emptyLeadersSuite,
+  formerDisksSuite,
   securitySuite,
   nodeSuite,
   powerSuite,

@@ -1,0 +1,15 @@
+import { ReplicaDirectories } from '../../../src/control/logs/replica_directories.ts';
+import { NodeRegistration } from '../../../src/control/registration/node_registration.ts';
+import { bugIn, replaceMethod, type PlantedBug } from '../planted/planted_bug.ts';
+
+const bug = bugIn('former-disks');
+
+/** Mistakes that let the logs of a replaced disk be served again. */
+export const formerDiskBugs: readonly PlantedBug[] = [
+  bug('former-disk-starts', 1, 'a start takes the logs of a former disk for moved ones', /I1 a former disk/, () =>
+    replaceMethod(ReplicaDirectories.prototype, 'findDisplaced', () => () => null),
+  ),
+  bug('successor-ignored', 1, 'a broker that was frozen ignores its successor', /I1 a replaced broker/, () =>
+    replaceMethod(NodeRegistration.prototype, 'brokerChanged', () => () => {}),
+  ),
+];
