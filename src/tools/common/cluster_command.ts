@@ -68,7 +68,7 @@ export function withSettings(
   execute: (settings: ClientSettings, session: Session) => Promise<Report | number>,
 ): Promise<void> {
   let client: ClientOptions = { ...clientOptionsOf(options), usesCurrentProfile: true };
-  const output = withConnectionInAdvice(context.output, () => client);
+  const output = withConnectionInAdvice(context.output, () => client, 'stderr');
   return withSession(options, { ...context, output }, (session) => {
     const settings = usableSettings(client, output);
     if (settings === null) return FAILED;

@@ -51,7 +51,7 @@ export async function printResult(
 /** Returns the output for a command that ignores the current profile. A command that it suggests may follow that profile. */
 export function explicitOutput(client: ClientOptions, output: Output): Output {
   const named = ignoresProfile(client) ? { ...client, servers: DEFAULT_SERVER } : client;
-  return withConnectionInAdvice(output, () => named);
+  return withConnectionInAdvice(output, () => named, 'both');
 }
 
 /** Reads how to connect, and prints the warnings and errors. Returns null after an error. */

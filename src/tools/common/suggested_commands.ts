@@ -8,16 +8,25 @@ import type { Output } from './output.ts';
  * Returns an output that adds the user's connection options to each command that a message suggests. Pasted without them, the
  * command would go to another cluster. It works on the finished text, because `src/admin` and the brokers give advice too,
  * and know no options. JSON stays as it is.
+ *
+ * @param streams 'stderr' if standard output lists names or values of users, which could read like a command
  */
-export function withConnectionInAdvice(output: Output, client: () => ClientOptions): Output {
+export function withConnectionInAdvice(
+  output: Output,
+  client: () => ClientOptions,
+  streams: 'both' | 'stderr',
+): Output {
   const completed = (text: string): string =>
-    text.replace(SUGGESTED, (command, at: number) => {
-      const hasServers = text.startsWith(' -b ', at + command.length);
-      const words = connectionWords(hasServers ? { ...client(), servers: null } : client());
-      return words.length === 0 ? command : `${command} ${visibleText(shellWords(words))}`;
+    text.replace(SUGGESTED, (whole, command: string, flag = '', servers?: string) => {
+      const options = client();
+      const keepsServers = servers !== undefined && servers !== 'HOST:PORT';
+      const words = connectionWords(keepsServers ? { ...options, servers: null } : options);
+      if (words.length === 0) return whole;
+      const rest = keepsServers ? whole.slice(command.length) : flag;
+      return `${command} ${visibleText(shellWords(words))}${rest}`;
     });
   return {
-    say: (text) => output.say(client().output === 'json' ? text : completed(text)),
+    say: (text) => output.say(streams === 'stderr' || client().output === 'json' ? text : completed(text)),
     complain: (text) => output.complain(completed(text)),
     get failure() {
       return output.failure ?? null;
@@ -54,4 +63,11 @@ const COMMANDS = [
   // Without `--node`, the node at `-b` would leave.
   'leave(?= --node )',
 ];
-const SUGGESTED = new RegExp(`(?<![\\w./-])millrace (?:${COMMANDS.join('|')})(?![\\w-]| --help)`, 'g');
+/** Captures the command. If it has a `-b`, also the option in front of that, and its value. A line can be wrapped at any space. */
+const SUGGESTED = new RegExp(
+  `((?<![\\w./-])millrace (?:${COMMANDS.join('|')})(?![\\w-]| --help))(?:( --all| \\d+)? -b ([\\w.:]+))?`.replaceAll(
+    ' ',
+    '\\s+',
+  ),
+  'g',
+);

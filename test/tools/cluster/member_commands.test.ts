@@ -116,6 +116,11 @@ test('a suggested command gets the connection options, unless they would mislead
     return said;
   };
   assert.equal(await shown('use millrace cluster voters add, or'), 'use millrace cluster voters add -b a:1, or');
+  assert.equal(await shown('with millrace\n  cluster reassign'), 'with millrace\n  cluster reassign -b a:1');
+  assert.equal(
+    await shown('millrace broker alter --all -b HOST:PORT --set'),
+    'millrace broker alter -b a:1 --all --set',
+  );
   assert.equal(await shown('millrace top', { profile: 'prod' }), 'millrace top --profile prod');
   assert.equal(await shown('millrace top', { servers: '[::1]:1' }), "millrace top -b '[::1]:1'");
   assert.equal(await shown('millrace top', {}), 'millrace top -b 127.0.0.1:9092', 'not the current profile');
@@ -123,6 +128,18 @@ test('a suggested command gets the connection options, unless they would mislead
   for (const same of ['leave', 'token create', 'quorum rejoin', 'acl --help', 'cluster status -b b:2', 'topics']) {
     assert.equal(await shown(`'millrace ${same}'`), `'millrace ${same}'`);
   }
+});
+
+test('a name in a report stays as it is, even if it reads like a command', async () => {
+  let said = '';
+  const output = { say: (text: string): void => void (said += text), complain: () => {} };
+  const report = { text: 'group millrace top\n', facts: null };
+  await withSettings(
+    { output: 'text', bootstrapServer: 'a:1' },
+    { output, end: () => {} } as never,
+    async () => report,
+  );
+  assert.equal(said, report.text);
 });
 
 test('the advice in an error has the current profile or the options, but no secret', async (t) => {
