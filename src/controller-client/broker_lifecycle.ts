@@ -26,6 +26,8 @@ interface BrokerTimes {
 interface AppliedMetadata {
   /** Offset of the last record that this node has applied. */
   readonly offset: () => number;
+  /** This node has applied all records that were committed before this monotonic time. */
+  readonly currentMs: () => number;
   /** The registration that the metadata has for this broker's id, whichever process has made it. */
   readonly registration: () => RegisteredProcess | null;
   /** Whether this broker leaves the cluster for good, and gets no new replicas. */
@@ -105,8 +107,8 @@ export class BrokerLifecycle {
   readonly #failedDirectories = new Map<Uuid, number>();
   /** −1 while the broker is not registered. */
   #epoch = -1;
-  /** Epoch of the last registration that a controller has called outdated or unknown. */
-  #lostEpoch = -1;
+  /** When a controller has last called the registration outdated or unknown. */
+  #lostMs = -Infinity;
   #hasRegistered = false;
   #isOpened = false;
   #isFenced = true;
@@ -143,18 +145,7 @@ export class BrokerLifecycle {
       this.#silenceEndMs,
       ...this.#failedDirectories.values(),
     ];
-    return Math.min(this.#nextRequestMs, ...ends);
-  }
-
-  /**
-   * A broker that has lost its registration first reads in the metadata what has replaced it. If that is a successor with
-   * other log directories, the node ends. A new registration would hide the successor from this start and the next one.
-   */
-  get #nextRequestMs(): number {
-    const { metadata } = this.#options;
-    const lostEpoch = this.#epoch < 0 ? this.#lostEpoch : -1;
-    const isUnread = lostEpoch >= 0 && (metadata.offset() < lostEpoch || metadata.registration()?.epoch === lostEpoch);
-    return isUnread ? Infinity : this.#exchange.nextMs;
+    return Math.min(this.#exchange.nextMs, ...ends);
   }
 
   /** Epoch of the registration, or −1 while the broker is not registered. */
@@ -168,9 +159,11 @@ export class BrokerLifecycle {
     const effects: BrokerEffect[] = [];
     this.#take(event, nowMs, effects);
     if (!this.#hasEnded) this.#checkTime(nowMs, effects);
-    if (!this.#hasEnded && nowMs >= this.#nextRequestMs) {
-      effects.push({ kind: 'ask', request: this.#request(), number: this.#exchange.begin(nowMs) });
-    }
+    if (this.#hasEnded || nowMs < this.#exchange.nextMs) return effects;
+    // A broker that has lost its registration first reads what has become of it, because a successor ends this node.
+    // A new registration would hide that successor from this process and from the next start.
+    if (this.#epoch < 0 && this.#options.metadata.currentMs() < this.#lostMs) this.#exchange.repeat(nowMs);
+    else effects.push({ kind: 'ask', request: this.#request(), number: this.#exchange.begin(nowMs) });
     return effects;
   }
 
@@ -304,7 +297,7 @@ export class BrokerLifecycle {
   #takeHeartbeat(response: BrokerHeartbeatResponse, nowMs: number, effects: BrokerEffect[]): void {
     const { errorCode, isFenced, shouldShutDown } = response;
     if (errorCode === ErrorCode.STALE_BROKER_EPOCH || errorCode === ErrorCode.BROKER_ID_NOT_REGISTERED) {
-      this.#lostEpoch = this.#epoch;
+      this.#lostMs = nowMs;
       this.#epoch = -1;
       this.#isFenced = true;
       if (this.#isStopping) return this.#end(effects, { kind: 'left', why: 'the controller has removed the broker' });

@@ -26,6 +26,7 @@ const registered: RegisteredProcess = {
 class Broker {
   nowMs = 5_000;
   offset = 10;
+  currentMs = Infinity;
   registration: RegisteredProcess | null = null;
   isAnyLeaving = false;
   isDecommissioning = false;
@@ -59,6 +60,7 @@ class Broker {
       },
       metadata: {
         offset: () => this.offset,
+        currentMs: () => this.currentMs,
         registration: () => this.registration,
         isWithdrawn: () => false,
         isAnyLeaving: () => this.isAnyLeaving,
@@ -244,11 +246,12 @@ test('a registered broker registers again when the controller has forgotten it',
     broker.start();
     broker.wait();
     broker.answerHeartbeat({ errorCode });
-    broker.nowMs += 60_000;
-    broker.step({ kind: 'applied' });
+    broker.currentMs = broker.nowMs - 1;
+    for (let waits = 0; waits < 100; waits++) broker.wait();
     equal(broker.asked, null as ControllerRequest | null, 'it has not read what has become of its registration');
-    broker.registration = null;
-    broker.step({ kind: 'applied' });
+    // The registration is still there if the controller has answered by a record that was never committed.
+    broker.currentMs = broker.nowMs;
+    broker.wait();
     equal(broker.asked?.apiKey, ApiKey.BrokerRegistration);
     broker.answerRegistration(ErrorCode.NONE, 90);
     equal(broker.heartbeat?.brokerEpoch, 90);
@@ -264,7 +267,6 @@ test('a registered broker survives any absence of the controllers, but not a sec
   }
   broker.wait();
   broker.answerHeartbeat({ errorCode: ErrorCode.STALE_BROKER_EPOCH });
-  broker.registration = { ...registered, epoch: 30, incarnationId: topicId(2) };
   broker.wait();
   const sinceMs = broker.nowMs;
   while (broker.asked !== null) {

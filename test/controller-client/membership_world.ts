@@ -198,6 +198,7 @@ export class MembershipWorld {
       times: TIMES,
       metadata: {
         offset: () => reader.offset,
+        currentMs: () => Infinity,
         registration: () => reader.image.cluster.brokers.get(id) ?? null,
         isDecommissioning: () => false,
         isWithdrawn: () => false,
