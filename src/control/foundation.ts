@@ -193,6 +193,7 @@ function openMetadata(
         { partitions: vanished },
       );
     }
+    for (const directory of replicaDirectories.findOlderCopies()) ports.log.warn(OLDER_COPY, { directory });
     noteDirectories(ports, directories, config.storage.lostDirectories, image.features.metadataVersion);
     warnOfLoneStrays(ports, directories, localReplicas);
     if (config.authorizer === null && image.acls.entries.size > 0) {
@@ -210,6 +211,9 @@ function openMetadata(
   if (problem !== null && missing !== null && metadata.close() === null) restoreCleanMarks(ports, directories);
   return problem;
 }
+
+const OLDER_COPY =
+  'this log directory is an older copy, so partitions without another replica lack the newer records; unless you have restored a backup, stop the node at once and start the newer copy';
 
 /**
  * Returns why a node that is its whole cluster cannot start, or null. In a larger one, other replicas serve the partitions

@@ -131,6 +131,11 @@ function isSameRegistration(one: object, other: object): boolean {
   return JSON.stringify(one) === JSON.stringify(other);
 }
 
+/** Lists the listeners of a broker for a message. */
+export function addressesOf({ endpoints }: BrokerImage): string {
+  return endpoints.map(({ host, port }) => `${host}:${port}`).join(', ');
+}
+
 /** Whether a broker may lead partitions and be in an ISR: it is registered, not fenced, and not shutting down. */
 export function isActive(broker: Pick<BrokerImage, 'isFenced' | 'isInControlledShutdown'> | undefined): boolean {
   return broker !== undefined && !broker.isFenced && !broker.isInControlledShutdown;

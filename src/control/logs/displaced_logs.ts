@@ -15,6 +15,8 @@ export interface DisplacedLogs {
   readonly missing: readonly Uuid[];
   /** The directories that have their logs now, and of which nothing shows that the broker's last process has used them. */
   readonly strangers: readonly LogDir[];
+  /** The addresses of that process, if it still counts as alive. */
+  readonly runsAt: string | null;
 }
 
 /** Returns an error message if a former disk is back. Otherwise it only warns. Blocks. */
@@ -24,7 +26,7 @@ export function checkDisplaced(
   displaced: DisplacedLogs | null,
 ): string | null {
   if (displaced === null) return null;
-  const { partitions, missing, strangers } = displaced;
+  const { partitions, missing, strangers, runsAt } = displaced;
   const former = strangers.find((directory) => wasUsed(disk, directory));
   if (former === undefined) {
     log.warn(MOVED, { partitions });
@@ -35,10 +37,11 @@ export function checkDisplaced(
     failed === undefined
       ? 'which is missing now. Put that back in its place.'
       : `which is offline now. Repair ${failed.path}, and remove ${former.path} from log.dirs.`;
+  const warning = runsAt === null ? '' : ` If the broker still runs at ${runsAt}, keep this node stopped.`;
   return (
-    `Log directory ${former.path} is outdated, because this broker has run without it. The newer records of ${partitions} are in ` +
-    `the directory with directory.id=${missing.join(' or ')}, ${advice} If you have moved the logs from there yourself, or want ` +
-    `to go on without the newer records, set millrace.lost.directories=${missing.join(',')}.`
+    `Log directory ${former.path} is outdated, because this broker has run without it.${warning} The newer records of ${partitions} ` +
+    `are in the directory with directory.id=${missing.join(' or ')}, ${advice} If you have moved the logs from there yourself, ` +
+    `or want to go on without the newer records, set millrace.lost.directories=${missing.join(',')}.`
   );
 }
 

@@ -3,6 +3,7 @@ import type { NodeConfig } from '../../config/node_config.ts';
 import { isKafka } from '../../controller/kafka_brokers.ts';
 import { formatDirectoryName } from '../../log/directory_name.ts';
 import {
+  addressesOf,
   hasOnlineDirectory,
   isActive,
   isLost,
@@ -174,27 +175,47 @@ export class ReplicaDirectories {
     const { nodeId, storage } = this.#config;
     const online = this.#onlineIds();
     const former = this.#formerIds;
-    const { epoch = -1, logDirectories = [] } = this.#image.cluster.brokers.get(nodeId) ?? {};
+    const registered = this.#image.cluster.brokers.get(nodeId);
     const missing = new Set<Uuid>();
     const strangers = new Set<LogDir>();
     const names: string[] = [];
     for (const { slot, name, state } of this.#partitions((slot) => !this.#withoutLog.has(slot))) {
       if (!state.replicas.includes(nodeId)) continue;
       const holder = this.#directories.all[this.#memory.table.row(slot).logDirectory]!;
-      const isStranger = !former.includes(holder.id);
       const recorded = this.#recordedFor(state);
-      // If the metadata names no directories, a log in another one than before can be from any that is gone.
-      const origins = isKnown(recorded) ? [recorded] : isStranger && logDirectories.length === 0 ? former : [];
+      // If the metadata names no directory, only the note can tell that the holder was given up.
+      const origins = isKnown(recorded) ? [recorded] : this.#directories.note.lost.includes(holder.id) ? former : [];
       const absent = origins.filter((id) => !online.has(id) && !storage.lostDirectories.includes(id));
       if (absent.length === 0) continue;
       for (const id of absent) missing.add(id);
       // The mark of the last stop shows that the whole directory was copied.
-      if (isStranger && (epoch < 0 || holder.cleanBrokerEpoch !== epoch)) strangers.add(holder);
+      if (!former.includes(holder.id) && holder.cleanBrokerEpoch !== registered?.epoch) strangers.add(holder);
       names.push(name);
     }
-    return names.length === 0
-      ? null
-      : { partitions: shortened(names), missing: [...missing], strangers: [...strangers] };
+    if (names.length === 0) return null;
+    const runsAt = registered === undefined || registered.isFenced ? null : addressesOf(registered);
+    return { partitions: shortened(names), missing: [...missing], strangers: [...strangers], runsAt };
+  }
+
+  /** Returns the paths of the directories that a clean stop has left, and of which the broker has since used another copy. */
+  findOlderCopies(): string[] {
+    const directories = this.#directories;
+    const older = findOlderDirectories({ nodeId: this.#config.nodeId, image: this.#image, directories });
+    // A directory that was offline in the last run has an older mark too.
+    const registered = this.#image.cluster.brokers.get(this.#config.nodeId)?.logDirectories ?? [];
+    return older.map((at) => directories.all[at]!).flatMap(({ id, path }) => (registered.includes(id) ? path : []));
+  }
+
+  /** Whether the metadata has a replica of this broker in a directory that neither this process nor the former one has had. */
+  namesForeignDirectory(): boolean {
+    // The id of a failed directory may be unknown.
+    if (this.#hasFailed) return false;
+    const own = new Set([...this.#onlineIds(), ...this.#gone, ...this.#config.storage.lostDirectories]);
+    for (const { state } of this.#partitions(() => true)) {
+      const recorded = this.#recordedFor(state);
+      if (isKnown(recorded) && !own.has(recorded)) return true;
+    }
+    return false;
   }
 
   /** Ids of the directories that the broker's former process has used. */
@@ -360,10 +381,10 @@ export class ReplicaDirectories {
    * node.id of another node. To give up the directories would then be wrong, so that advice is left out while the broker counts
    * as alive. The active controller gets the advice at once, because nobody else could fence its former process.
    */
-  #messageOfConflict({ id, endpoints, isFenced }: BrokerImage, missing: readonly Uuid[]): string {
-    const address = endpoints.map(({ host, port }) => `${host}:${port}`).join(', ');
+  #messageOfConflict(registered: BrokerImage, missing: readonly Uuid[]): string {
+    const { id, isFenced } = registered;
     const conflict =
-      `node.id=${id} belongs to the broker at ${address}, which has other log directories than this process. If this ` +
+      `node.id=${id} belongs to the broker at ${addressesOf(registered)}, which has other log directories than this process. If this ` +
       `is that broker, mount its disks or correct log.dirs. Otherwise set node.id to a number that no other node has.`;
     if (!isFenced && !this.#isActiveController) return conflict;
     return (

@@ -1,10 +1,5 @@
 import { uuidOfWords, type Uuid } from '../../base/uuid.ts';
-import {
-  BrokerLifecycle,
-  type BrokerEffect,
-  type BrokerEvent,
-  type RegisteredProcess,
-} from '../../controller-client/broker_lifecycle.ts';
+import { BrokerLifecycle, type BrokerEffect, type BrokerEvent } from '../../controller-client/broker_lifecycle.ts';
 import { ControllerMembership } from '../../controller-client/controller_membership.ts';
 import type {
   Answered,
@@ -28,6 +23,7 @@ import type { ListenerPorts } from '../../shard/shard_boot.ts';
 import type { LogDirs } from '../../log-dirs/log_dirs.ts';
 import type { ClusterMetadata } from '../cluster_metadata.ts';
 import { findCleanEpoch } from './former_process.ts';
+import { SuccessorWatch } from './successor_watch.ts';
 import { ownEndpoints } from '../own_endpoints.ts';
 import type { ReplicaDirectories } from '../logs/replica_directories.ts';
 import type { HostedPartition } from '../logs/local_replicas.ts';
@@ -68,8 +64,7 @@ export class NodeRegistration {
   #foundCleanEpoch: number | null = null;
   readonly #state = new PartitionState();
   #isOpened = false;
-  /** A later process with this node's id and other log directories. */
-  #successor: Pick<RegisteredProcess, 'endpoints'> | null = null;
+  readonly #successors: SuccessorWatch;
   #lacksDirectories = false;
   #isUnderKafka = false;
   #hasKafkaController = false;
@@ -81,6 +76,7 @@ export class NodeRegistration {
 
   constructor(options: NodeRegistrationOptions) {
     this.#options = options;
+    this.#successors = new SuccessorWatch(options);
   }
 
   /** Epoch with which the active controller has registered this process as a broker. −1 if it has not. */
@@ -162,21 +158,16 @@ export class NodeRegistration {
     if (this.#broker !== null && nowMs >= this.#broker.nextMs) this.#step({ kind: 'tick' });
   }
 
-  /** Looks for a successor after each record, because the next one may unregister it. */
+  /** Call it after each record about a broker, because the next one may unregister a successor. */
   brokerChanged(): void {
-    const { metadata, config, directories, replicaDirectories, hosted } = this.#options;
-    const present = metadata.image.cluster.brokers.get(config.nodeId);
-    if (present === undefined || present.epoch <= replicaDirectories.formerEpoch || hosted.size === 0) return;
-    // A copy of these directories is no successor, nor is the disk that this start has given up.
-    const known = [...directories.all.map(({ id }) => id), ...config.storage.lostDirectories];
-    const { logDirectories } = present;
-    if (logDirectories.length > 0 && !logDirectories.some((id) => known.includes(id))) this.#successor = present;
+    this.#successors.brokerChanged();
   }
 
   /** This thread has applied further metadata. */
   applied(): void {
-    const { metadata, config, replicaDirectories } = this.#options;
-    if (this.#successor !== null) return this.#endAsReplaced(this.#successor);
+    const { metadata, config, replicaDirectories, failed } = this.#options;
+    const replacement = this.#successors.findReplacement();
+    if (replacement !== null) return failed(replacement);
     this.#step({ kind: 'applied' });
     // A running broker registers its directories when `metadata.version` is raised. Its replicas can then be assigned to them.
     const lacked = this.#lacksDirectories;
@@ -239,17 +230,6 @@ export class NodeRegistration {
     this.#step({ kind: 'stop' });
   }
 
-  /** Ends a broker that was replaced while it was frozen or cut off. It would take over when its successor restarts. */
-  #endAsReplaced({ endpoints }: Pick<RegisteredProcess, 'endpoints'>): void {
-    const { config, failed } = this.#options;
-    const address = endpoints.map(({ host, port }) => `${host}:${port}`).join(', ');
-    this.#successor = null;
-    failed(
-      `This broker was replaced: the one at ${address} has registered with node.id=${config.nodeId} and other log ` +
-        'directories, so the logs here lack the newer records. Keep this node stopped, unless the other one is a mistake.',
-    );
-  }
-
   #followLeader(): void {
     const { leaderId, epoch } = this.#options.metadata.leadership;
     const former = this.#leaderEpoch;
@@ -278,6 +258,7 @@ export class NodeRegistration {
       isController: config.roles.includes('controller'),
       metadata: {
         offset: () => metadata.appliedOffset,
+        currentMs: () => metadata.member.currentMs,
         registration: () => metadata.image.cluster.brokers.get(brokerId) ?? null,
         isDecommissioning: this.#options.isDecommissioning,
         supportsCordons: () => metadata.image.features.metadataVersion >= METADATA_VERSION_OF.cordonedLogDirectories,

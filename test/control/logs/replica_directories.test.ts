@@ -18,6 +18,7 @@ import { formatDirectory } from '../../../src/log-dirs/format_directory.ts';
 import { bootstrapRecords } from '../../../src/log-dirs/format_facts.ts';
 import type { LogDirs } from '../../../src/log-dirs/log_dirs.ts';
 import { apply, imageWithColumns, partition, topic, topicId } from '../../metadata/metadata_fixture.ts';
+import { copyOf, restore } from '../../simulation/operations/disk_copies.ts';
 import { steadyDisk } from '../../simulation/ports/disk_faults.ts';
 import { Internet } from '../../simulation/ports/internet.ts';
 import { drawNetworkOptions, drawProcessOptions } from '../../simulation/options.ts';
@@ -312,6 +313,25 @@ test('I1: missing and returning disks are noticed although the metadata.version 
   assert.equal(machine.disk.rename('/other', '/unmounted'), null);
   assert.equal(machine.disk.rename('/mount-point', '/other'), null);
   assert.equal(machine.start(), null);
+});
+
+test('the node warns of an older copy of a log directory, but not of one that was offline', () => {
+  const machine = withTopic();
+  const warned = (): unknown[] => {
+    assert.equal(machine.start(), null);
+    machine.stop();
+    const lines = machine.node.log.lines.splice(0).filter(({ message }) => message.includes('is an older copy'));
+    return lines.map(({ fields }) => fields.directory);
+  };
+  const { disk } = machine.node;
+  const older = copyOf(disk)
+    .entries()
+    .filter(([path]) => path.startsWith('/other/'))
+    .toArray();
+  disk.faults.arm({ operations: ['open'], path: '/other/.millrace', effect: EIO });
+  assert.deepEqual([warned(), warned()], [[], []]);
+  restore(disk, new Map([...copyOf(disk), ...older]));
+  assert.deepEqual([warned(), warned()], [['/other'], []]);
 });
 
 test('the node remembers the directory of a partition while the directory is offline', () => {

@@ -55,31 +55,3 @@ test('a process that stops before it has registered does not make a clean stop o
     equal(new NodeRegistration({ ...node, directories, unchecked } as never).stopEpoch, closed);
   }
 });
-
-test('a broker ends when a later process registers with other directories', () => {
-  const outcomeOf = (...registrations: (readonly [epoch: number, logDirectories: string[]] | null)[]): string[] => {
-    const brokers = new Map<number, object>();
-    const outcome: string[] = [];
-    const registration = new NodeRegistration({
-      config: { nodeId: 1, storage: { lostDirectories: ['lost'] } },
-      metadata: { image: { cluster: { brokers } }, leadership: { leaderId: -1 } },
-      directories: { all: [{ id: 'first' }] },
-      replicaDirectories: { hasKafkaController: false, formerEpoch: 5 },
-      hosted: new Map([[0, {}]]),
-      failed: (why: string) => outcome.push(why.split(':')[0]!),
-    } as never);
-    for (const next of registrations) {
-      if (next === null) brokers.delete(1);
-      else brokers.set(1, { epoch: next[0], logDirectories: next[1], endpoints: [] });
-      registration.brokerChanged();
-    }
-    registration.applied();
-    return outcome;
-  };
-  const ended = ['This broker was replaced'];
-  deepEqual(outcomeOf([6, ['first']], [7, ['second']]), ended);
-  deepEqual(outcomeOf([6, ['first']], [7, ['second']], null), ended);
-  deepEqual(outcomeOf([6, ['second']]), ended, 'before this process has registered');
-  deepEqual(outcomeOf([5, ['second']], [6, ['first']]), []);
-  for (const others of [['first'], ['lost'], []]) deepEqual(outcomeOf([6, ['first']], [7, others]), []);
-});

@@ -1,5 +1,5 @@
 import { ReplicaDirectories } from '../../../src/control/logs/replica_directories.ts';
-import { NodeRegistration } from '../../../src/control/registration/node_registration.ts';
+import { SuccessorWatch } from '../../../src/control/registration/successor_watch.ts';
 import { bugIn, replaceMethod, type PlantedBug } from '../planted/planted_bug.ts';
 
 const bug = bugIn('former-disks');
@@ -10,6 +10,6 @@ export const formerDiskBugs: readonly PlantedBug[] = [
     replaceMethod(ReplicaDirectories.prototype, 'findDisplaced', () => () => null),
   ),
   bug('successor-ignored', 1, 'a broker that was frozen ignores its successor', /I1 a replaced broker/, () =>
-    replaceMethod(NodeRegistration.prototype, 'brokerChanged', () => () => {}),
+    replaceMethod(SuccessorWatch.prototype, 'findReplacement', () => () => null),
   ),
 ];

@@ -1,0 +1,66 @@
+import type { Uuid } from '../../base/uuid.ts';
+import type { NodeConfig } from '../../config/node_config.ts';
+import type { LogDirs } from '../../log-dirs/log_dirs.ts';
+import { addressesOf, type BrokerImage } from '../../metadata/cluster_image.ts';
+import type { ClusterMetadata } from '../cluster_metadata.ts';
+import type { ReplicaDirectories } from '../logs/replica_directories.ts';
+
+interface SuccessorWatchOptions {
+  readonly config: NodeConfig;
+  readonly metadata: Pick<ClusterMetadata, 'image'>;
+  readonly directories: Pick<LogDirs, 'all' | 'incarnationId'>;
+  readonly replicaDirectories: Pick<ReplicaDirectories, 'formerEpoch' | 'namesForeignDirectory'>;
+  /** The partitions that have a replica on this node. */
+  readonly hosted: ReadonlyMap<number, unknown>;
+}
+
+/**
+ * Notices that this broker was replaced while it was frozen or cut off. It must end then. Otherwise it would take over when
+ * its successor restarts, and hide the newer records.
+ */
+export class SuccessorWatch {
+  readonly #options: SuccessorWatchOptions;
+  /** A later process with this node's id, on other disks. */
+  #successor: BrokerImage | null = null;
+  #wasRegistered = false;
+  /** True from the removal of the registration until `findReplacement` has looked at the partitions. */
+  #isRemoved = false;
+
+  constructor(options: SuccessorWatchOptions) {
+    this.#options = options;
+  }
+
+  /** Only looks at the registration. While a snapshot is applied, the partitions follow later. */
+  brokerChanged(): void {
+    const { metadata, config, directories, replicaDirectories, hosted } = this.#options;
+    const present = metadata.image.cluster.brokers.get(config.nodeId);
+    if (present === undefined) this.#isRemoved = this.#wasRegistered;
+    else if (present.incarnationId === directories.incarnationId) {
+      this.#wasRegistered = true;
+      if (hosted.size === 0) this.#successor = null;
+    } else if (present.epoch > replicaDirectories.formerEpoch && this.#isSuccessor(present)) this.#successor = present;
+  }
+
+  /** Returns why the node must end, or null. A broker without partitions has nothing to hide. */
+  findReplacement(): string | null {
+    const { config, replicaDirectories, hosted } = this.#options;
+    // A snapshot may no longer have the successor's registration, but its partitions still name the successor's disks.
+    const isReplaced = this.#successor !== null || (this.#isRemoved && replicaDirectories.namesForeignDirectory());
+    this.#isRemoved = false;
+    if (!isReplaced || hosted.size === 0) return null;
+    const other = this.#successor === null ? 'another one' : `the one at ${addressesOf(this.#successor)}`;
+    return (
+      `This broker was replaced: ${other} has registered with node.id=${config.nodeId} on other disks, so the logs here ` +
+      'lack the newer records. Keep this node stopped, unless the other one is a mistake.'
+    );
+  }
+
+  #isSuccessor({ logDirectories, isFenced }: BrokerImage): boolean {
+    const { config, directories } = this.#options;
+    const hasAny = (ids: readonly Uuid[]): boolean => logDirectories.some((id) => ids.includes(id));
+    if (hasAny(config.storage.lostDirectories)) return false;
+    // With these directories, it can be a late registration of the former process. Only a copy of them gets unfenced.
+    const mayBeFormer = logDirectories.length === 0 || hasAny(directories.all.map(({ id }) => id));
+    return !mayBeFormer || !isFenced;
+  }
+}
