@@ -50,6 +50,7 @@ export class RecordReader implements Disposable {
   readonly #options: ReaderOptions;
   /** One that gets records moves to the end, because a broker fills its response from the front. */
   readonly #ranges: Set<ReadRange>;
+  #hasPaused = false;
   readonly #topicIds = new Map<string, TopicMetadata['topicId']>();
   readonly #partitions = new Map<string, TopicMetadata['partitions'][number]>();
   readonly #busyLeaders = new Set<number>();
@@ -174,10 +175,19 @@ export class RecordReader implements Disposable {
     else this.#withheld.delete(leaderId);
     if (throttleTimeMs > 0) {
       this.#options.throttled?.(throttleTimeMs);
+      if (throttleTimeMs >= LONG_PAUSE_MS) this.#notePause(leaderId, throttleTimeMs);
       await this.#cluster.pause(throttleTimeMs);
     }
     if (outOfRange.length > 0) await this.#skipDeleted(leaderId, outOfRange);
     if (rejection !== undefined) throw rejection;
+  }
+
+  #notePause(leaderId: number, throttleMs: number): void {
+    if (this.#hasPaused) return;
+    this.#hasPaused = true;
+    this.#options.warn?.(
+      `broker ${leaderId} pauses this reader for ${Math.round(throttleMs / 1000)} s, because it has exceeded a quota`,
+    );
   }
 
   /** Apache Kafka drops a response that exceeds the quota of its whole window, however long the client has waited. */
@@ -281,5 +291,6 @@ const WAIT_MS = 500;
 /** A full response takes longer than the usual request timeout over a slow link. */
 const TRANSFER_MS = 10_000;
 const METADATA_AGE_MS_MAX = 10_000;
+const LONG_PAUSE_MS = 10_000;
 const WITHHELD_UNTIL_WARNING = 3;
 const RETRY_MS = 100;

@@ -46,7 +46,8 @@ test('does not read a topic that was replaced after its ranges were chosen', asy
   await rejects(Array.fromAsync(reader), /deleted and created again/);
 });
 
-test('warns once if a quota leaves one response after another empty', async () => {
+/** Returns the warnings of a reader whose broker answers ten fetches only with a throttle time. */
+async function warningsOfThrottled(throttleTimeMs: number): Promise<string[]> {
   const end = new AbortController();
   let fetches = 0;
   const fork = {
@@ -55,7 +56,7 @@ test('warns once if a quota leaves one response after another empty', async () =
     metadata: () => ({ topics: [{ name: 't', errorCode: 0, partitions: [{ partitionIndex: 0, leaderId: 1 }] }] }),
     ask() {
       if (++fetches === 10) end.abort();
-      return { errorCode: 0, throttleTimeMs: 9000, responses: [] };
+      return { errorCode: 0, throttleTimeMs, responses: [] };
     },
     pause() {},
     [Symbol.dispose]() {},
@@ -67,8 +68,18 @@ test('warns once if a quota leaves one response after another empty', async () =
     { signal: end.signal, warn: (sentence) => void warnings.push(sentence) },
   );
   await Array.fromAsync(reader);
+  return warnings;
+}
+
+test('warns once if a quota leaves one response after another empty', async () => {
+  const warnings = await warningsOfThrottled(9000);
   equal(warnings.length, 1);
   match(warnings[0]!, /raise consumer_byte_rate/);
+});
+
+test('warns once of long pauses for a quota', async () => {
+  const warnings = (await warningsOfThrottled(300_000)).filter((one) => one.includes('pauses'));
+  deepEqual(warnings, ['broker 1 pauses this reader for 300 s, because it has exceeded a quota']);
 });
 
 test('reports each cut of the log, even before any new record', async () => {
