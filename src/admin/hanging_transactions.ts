@@ -202,7 +202,10 @@ async function ownersOf(
   if (before === null && (await isLogHidden(cluster))) throw cannotSee(`the topic ${TRANSACTION_LOG}`, isForAbort);
   if (!(await mayDescribeAllIds(cluster))) throw cannotSee("the transactional id '*'", isForAbort);
   if (!(unready instanceof AdminError)) return owners;
-  throw new AdminError(unready.kind, `cannot tell which transactions hang: ${unready.message}`);
+  throw new AdminError(
+    unready.kind,
+    `cannot ${isForAbort ? 'abort' : 'tell which transactions hang'}: ${unready.message}`,
+  );
 }
 
 /** Rejects if a coordinator would leave out transactions or their topics without an error. One that is cut off has old ACLs. */

@@ -111,7 +111,10 @@ test('nothing is said to hang, or aborted, while a new coordinator of Apache Kaf
     Object.assign(clusterOf(1, [5, 5], errorCode), { versionsOf: () => ({ isMillrace: false }) });
   const elected = () => kafka(ErrorCode.NOT_COORDINATOR);
   await rejects(findHanging(elected(), { topic: 't' }), /cannot tell.* not have loaded/);
-  await rejects(abortHanging(elected(), { topic: 't', partition: 0, startOffset: 5 }), /cannot tell/);
+  await rejects(
+    abortHanging(elected(), { topic: 't', partition: 0, startOffset: 5 }),
+    /cannot abort.* not have loaded/,
+  );
   equal((await findHanging(kafka(ErrorCode.TRANSACTIONAL_ID_NOT_FOUND), { topic: 't' })).total, 1);
 });
 
