@@ -130,7 +130,8 @@ export class OffsetRequests {
   /** Only members of consumer and streams groups say who they are. */
   #rejectionOfFetch({ groupId, memberId, memberEpoch }: GroupToFetch): ErrorCode {
     const group = this.#options.groups.get(groupId);
-    if (group === undefined || group.type === 'classic' || (!memberId && memberEpoch < 0)) return ErrorCode.NONE;
+    if (group === undefined || group.type === 'classic' || group.type === 'share') return ErrorCode.NONE;
+    if (!memberId && memberEpoch < 0) return ErrorCode.NONE;
     // A classic member of @platformatic/kafka names itself without its generation, and ends if it is rejected.
     if (memberEpoch < 0 && group.speaksClassic(memberId!)) return ErrorCode.NONE;
     return epochError(group, memberId ?? '', memberEpoch);

@@ -100,3 +100,10 @@ test('a lone member gets a topic that is created later in one epoch, without wai
     [Number(joined['memberEpoch']) + 1, [queue.topicId]],
   );
 });
+
+test('OffsetFetch checks no member of a share group', async () => {
+  const queue = await Queue.create(new VirtualNode(), 'jobs');
+  await queue.join();
+  const groups = [{ groupId: queue.name, memberId: 'unknown', memberEpoch: 1, topics: null }];
+  deepEqual(valuesOf(await queue.succeed('OffsetFetch', { groups, requireStable: false }), 'errorCode'), [0]);
+});
