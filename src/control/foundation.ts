@@ -184,16 +184,7 @@ function openMetadata(
       findLoneFutureLog(ports, directories, localReplicas) ??
       describeLackOfSpace(config, metadata, localReplicas);
     if (missing !== null) return missing;
-    const vanished = replicaDirectories.findVanished(foundLogs);
-    if (vanished !== null) {
-      // The checkpoints still list a log for a moment after this node has deleted it.
-      ports.log.error(
-        'partitions start again without records, because their directories are gone; that is harmless if ' +
-          'they were moved away or deleted just before this node crashed',
-        { partitions: vanished },
-      );
-    }
-    for (const directory of replicaDirectories.findOlderCopies()) ports.log.warn(OLDER_COPY, { directory });
+    reportLosses(ports, config, parts, foundLogs);
     noteDirectories(ports, directories, config.storage.lostDirectories, image.features.metadataVersion);
     warnOfLoneStrays(ports, directories, localReplicas);
     if (config.authorizer === null && image.acls.entries.size > 0) {
@@ -212,8 +203,32 @@ function openMetadata(
   return problem;
 }
 
+/** Logs the signs of lost records that do not prevent the start. */
+function reportLosses(
+  { log }: ControlPorts,
+  { storage }: NodeConfig,
+  { directories, replicaDirectories }: MetadataParts,
+  foundLogs: FoundLogs,
+): void {
+  const vanished = replicaDirectories.findVanished(foundLogs);
+  if (vanished !== null) log.error(VANISHED, { partitions: vanished });
+  const givenUp = replicaDirectories.findGivenUp();
+  if (givenUp !== null) log.warn(GIVEN_UP, { partitions: givenUp });
+  for (const directory of replicaDirectories.findOlderCopies()) log.warn(OLDER_COPY, { directory });
+  for (const { id, path, failure } of directories.all) {
+    if (failure === null && storage.lostDirectories.includes(id)) log.warn(NOT_LOST, { directory: path });
+  }
+}
+
+// The checkpoints still list a log for a moment after this node has deleted it.
+const VANISHED =
+  'partitions start again without records, because their directories are gone; that is harmless if they were moved away or deleted just before this node crashed';
+const GIVEN_UP =
+  'partitions start again without records, because millrace.lost.directories has given up their log directory';
 const OLDER_COPY =
   'this log directory is an older copy, so partitions without another replica lack the newer records; unless you have restored a backup, stop the node at once and start the newer copy';
+const NOT_LOST =
+  'millrace.lost.directories names a log directory that works; remove its id there, or its partitions start empty when its disk is not mounted';
 
 /**
  * Returns why a node that is its whole cluster cannot start, or null. In a larger one, other replicas serve the partitions

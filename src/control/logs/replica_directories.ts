@@ -188,13 +188,28 @@ export class ReplicaDirectories {
       const absent = origins.filter((id) => !online.has(id) && !storage.lostDirectories.includes(id));
       if (absent.length === 0) continue;
       for (const id of absent) missing.add(id);
-      // The mark of the last stop shows that the whole directory was copied.
-      if (!former.includes(holder.id) && holder.cleanBrokerEpoch !== registered?.epoch) strangers.add(holder);
+      // Such a mark shows that the whole directory was copied, or that the metadata is older than the directory.
+      const isRecent = holder.cleanBrokerEpoch >= (registered?.epoch ?? Infinity);
+      if (!isRecent && !former.includes(holder.id)) strangers.add(holder);
       names.push(name);
     }
     if (names.length === 0) return null;
     const runsAt = registered === undefined || registered.isFenced ? null : addressesOf(registered);
     return { partitions: shortened(names), missing: [...missing], strangers: [...strangers], runsAt };
+  }
+
+  /** Returns the names of the partitions that start again without records, because their directory is given up. */
+  findGivenUp(): string | null {
+    const { lostDirectories } = this.#config.storage;
+    if (lostDirectories.length === 0 || this.#hasFailed) return null;
+    const online = this.#onlineIds();
+    const names: string[] = [];
+    for (const { name, state } of this.#partitions((slot) => this.#withoutLog.has(slot))) {
+      const recorded = this.#recordedFor(state);
+      const origins = isKnown(recorded) ? [recorded] : this.#gone;
+      if (origins.some((id) => lostDirectories.includes(id) && !online.has(id))) names.push(name);
+    }
+    return names.length === 0 ? null : shortened(names);
   }
 
   /** Returns the paths of the directories that a clean stop has left, and of which the broker has since used another copy. */

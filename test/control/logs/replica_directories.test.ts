@@ -10,6 +10,7 @@ import { LOST_DIRECTORY, LOST_UNDER_KAFKA, UNASSIGNED_DIRECTORY } from '../../..
 import { METADATA_VERSION_OF } from '../../../src/metadata/features.ts';
 import { IGNORED_CHANGES } from '../../../src/metadata/metadata_changes.ts';
 import type { MetadataImage } from '../../../src/metadata/metadata_image.ts';
+import { METADATA_TOPIC_DIRECTORY } from '../../../src/metadata/metadata_topic.ts';
 import { DiskError, type Disk } from '../../../src/port/disk.ts';
 import type { PartitionState, PartitionValues } from '../../../src/shared-memory/partition_columns.ts';
 import { replicaState } from '../../../src/shared-memory/partition_table.ts';
@@ -170,6 +171,21 @@ test('partitions of a lost directory start again without records, if the adminis
   assert.equal(machine.partitionsIn('/data').length + machine.partitionsIn('/other').length, 4);
   machine.configure(2);
   assert.equal(machine.start(), null, 'the config is needed only once');
+  const warnings = machine.node.log.lines.filter(({ message }) => message.includes('has given up their log directory'));
+  assert.match(warnings.map(({ fields }) => String(fields.partitions)).join(';'), /^t-\d, t-\d$/);
+});
+
+test('the node warns if a directory that it is told to give up works', () => {
+  const machine = withTopic();
+  const mount = unmount(machine);
+  machine.configure(2, [idIn(machine.start())]);
+  mount();
+  assert.equal(machine.start(), null);
+  const warnings = machine.node.log.lines.filter(({ message }) => message.includes('millrace.lost.directories'));
+  assert.deepEqual(
+    warnings.map(({ fields }) => fields),
+    [{ directory: '/other' }],
+  );
 });
 
 test('the node does not start if a disk that was given up returns in the place of its successor', () => {
@@ -228,6 +244,20 @@ function withSuccessor(): { machine: Machine; mount: () => void } {
 function addFormerDisk({ node }: Machine, directories: string[]): void {
   node.config = { ...node.config, storage: { ...node.config.storage, directories: [...directories, '/unmounted'] } };
 }
+
+test('a successor that was stopped cleanly is not refused by the metadata from before its time', () => {
+  const machine = withTopic();
+  const { disk } = machine.node;
+  const isMetadata = ([path]: readonly [string, unknown]): boolean => path.includes(METADATA_TOPIC_DIRECTORY);
+  const backup = [...copyOf(disk)].filter(isMetadata);
+  unmount(machine);
+  machine.configure(2, [idIn(machine.start())]);
+  assert.equal(machine.start(), null);
+  machine.stop();
+  machine.configure(2);
+  restore(disk, new Map([...[...copyOf(disk)].filter((file) => !isMetadata(file)), ...backup]));
+  assert.equal(machine.start(), null);
+});
 
 test('a disk that was given up is named even if it lacks a partition of its successor', () => {
   const { machine, mount } = withSuccessor();
