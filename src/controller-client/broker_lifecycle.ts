@@ -82,6 +82,8 @@ export type BrokerEffect =
    * cleanly. The controller takes it for dead when its session ends.
    */
   | { readonly kind: 'awaiting-session' }
+  /** The controller no longer has this registration. The broker registers again. */
+  | { readonly kind: 'forgotten' }
   /** The registration was rejected. It is tried again. Reported once for each reason. */
   | { readonly kind: 'refused'; readonly why: string }
   /**
@@ -160,11 +162,17 @@ export class BrokerLifecycle {
     this.#take(event, nowMs, effects);
     if (!this.#hasEnded) this.#checkTime(nowMs, effects);
     if (this.#hasEnded || nowMs < this.#exchange.nextMs) return effects;
-    // A broker that has lost its registration first reads what has become of it, because a successor ends this node.
-    // A new registration would hide that successor from this process and from the next start.
-    if (this.#epoch < 0 && this.#options.metadata.currentMs() < this.#lostMs) this.#exchange.repeat(nowMs);
+    if (this.#epoch < 0 && !this.#knowsRegistration(nowMs)) this.#exchange.repeat(nowMs);
     else effects.push({ kind: 'ask', request: this.#request(), number: this.#exchange.begin(nowMs) });
     return effects;
+  }
+
+  /**
+   * Whether the metadata is recent enough to show a successor, which ends this node. A new registration would hide that
+   * successor from this process and from the next start.
+   */
+  #knowsRegistration(nowMs: number): boolean {
+    return this.#options.metadata.currentMs() >= Math.max(this.#lostMs, nowMs - METADATA_AGE_MS_MAX);
   }
 
   #take(event: BrokerEvent, nowMs: number, effects: BrokerEffect[]): void {
@@ -301,6 +309,7 @@ export class BrokerLifecycle {
       this.#epoch = -1;
       this.#isFenced = true;
       if (this.#isStopping) return this.#end(effects, { kind: 'left', why: 'the controller has removed the broker' });
+      effects.push({ kind: 'forgotten' });
       return this.#exchange.repeat(nowMs);
     }
     if (errorCode === ErrorCode.KAFKA_STORAGE_ERROR && this.#isStopping) {
@@ -397,6 +406,8 @@ function addressOf(endpoints: readonly { readonly host: string; readonly port: n
   return first === undefined ? 'address unknown' : `${first.host}:${first.port}`;
 }
 
+/** Far above the time between two fetches of the metadata, and below the time that it takes to replace a machine. */
+const METADATA_AGE_MS_MAX = 10_000;
 const STOP_DELAY_MS = 25;
 /** How long a stopping broker waits for a silent controller. An election is faster, so all have probably stopped. */
 const SILENCE_MS_MAX = 3000;

@@ -249,6 +249,11 @@ test('a registered broker registers again when the controller has forgotten it',
     broker.currentMs = broker.nowMs - 1;
     for (let waits = 0; waits < 100; waits++) broker.wait();
     equal(broker.asked, null as ControllerRequest | null, 'it has not read what has become of its registration');
+    deepEqual(broker.told.at(-1), { kind: 'forgotten' });
+    broker.currentMs = broker.nowMs;
+    broker.nowMs += 60_000;
+    broker.wait();
+    equal(broker.asked, null as ControllerRequest | null, 'it has been frozen since');
     // The registration is still there if the controller has answered by a record that was never committed.
     broker.currentMs = broker.nowMs;
     broker.wait();

@@ -311,6 +311,8 @@ export class NodeRegistration {
           sessionTimeoutMs: config.membership.sessionTimeoutMs,
         });
         return;
+      case 'forgotten':
+        return log.warn(FORGOTTEN, { broker: config.nodeId });
       case 'refused':
         log.warn('the controller refuses to register this broker; it is tried again', {
           broker: config.nodeId,
@@ -350,6 +352,9 @@ export class NodeRegistration {
     return ownEndpoints(config.listeners, listenerPorts, ofController);
   }
 }
+
+const FORGOTTEN =
+  'the controller no longer has the registration of this broker; it registers again once it has read the latest metadata';
 
 function supportedFeatures(): SupportedFeature[] {
   return [METADATA_VERSION, ...FEATURES.map(({ name }) => name)].map((name) => {
