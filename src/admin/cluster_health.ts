@@ -7,7 +7,7 @@ import { AdminError, orFailure, unlessDenied } from './admin_error.ts';
 import { distinctNodes, fencedNodes, registeredBrokers } from './brokers.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { leaderConfigs, topicConfigs } from './configs.ts';
-import { COORDINATOR_LOGS } from './coordinators.ts';
+import { COORDINATOR_LOGS, SHARE_STATE_LOG } from './coordinators.ts';
 import { askEach, isForeign } from './live/own_apis.ts';
 import { listLogDirs } from './log_dirs.ts';
 import { addingReplicas, withoutMoves } from './moves/reassignments.ts';
@@ -111,8 +111,8 @@ export async function checkHealth(cluster: ClusterClient): Promise<ClusterHealth
 }
 
 /**
- * Names the brokers that lead a partition of the transaction coordinators, but run a version without transactions, or
- * cannot store them. One oversized transaction can cause the latter, so it is no problem of the cluster.
+ * Names the coordinators that run a version without transactions, cannot store one, or lose their state to retention. One
+ * oversized transaction or one config can cause that, so it is no problem of the cluster.
  */
 async function coordinatorWarnings(
   cluster: ClusterClient,
@@ -122,26 +122,33 @@ async function coordinatorWarnings(
   const log = COORDINATOR_LOGS.transaction;
   const warnings: string[] = [];
   for (const { nodeId } of brokers) {
-    if (!partitions.some(({ topic, leader }) => topic === log && leader === nodeId)) continue;
+    const leads = (name: string): boolean =>
+      partitions.some(({ topic, leader }) => topic === name && leader === nodeId);
+    if (![log, COORDINATOR_LOGS.group, SHARE_STATE_LOG].some(leads)) continue;
     const versions = await orFailure(cluster.versionsOf(nodeId));
     if (versions instanceof AdminError) continue;
     if (!versions.lists(ApiKey.WriteTxnMarkers)) {
-      warnings.push(`broker ${nodeId} leads a part of ${log}, but serves no transactions; upgrade it if you use them`);
+      if (leads(log))
+        warnings.push(
+          `broker ${nodeId} leads a part of ${log}, but serves no transactions; upgrade it if you use them`,
+        );
       continue;
     }
     const response = await orFailure(cluster.ask(nodeId, DESCRIBE_STALLS, { ofAllNodes: false }));
     if (response instanceof AdminError) continue;
-    const causes = new Set(response.stalls.filter(isOfLargeTransaction).map(({ message }) => message));
+    const causes = new Set(response.stalls.filter(isWarnedOf).map(({ message }) => message));
     for (const cause of causes) warnings.push(`on broker ${nodeId}, ${cause}`);
   }
   return warnings;
 }
 
-function isOfLargeTransaction({ kind, message }: { readonly kind: string; readonly message: string }): boolean {
-  // An older Millrace tells no kinds, but its messages no longer change.
+function isWarnedOf({ kind, message }: { readonly kind: string; readonly message: string }): boolean {
+  // An older Millrace sends no kind, so go by its message, which is fixed.
   if (kind === '') return message.includes('max.message.bytes of __transaction_state');
-  return kind === ('transaction-too-large' satisfies StallKind);
+  return WARNED_KINDS.includes(kind);
 }
+
+const WARNED_KINDS: readonly string[] = ['transaction-too-large', 'coordinator-retention'] satisfies StallKind[];
 
 function quorumProblem({ kind, errorCode, message }: AdminError): string {
   if (kind !== 'unavailable') return message;

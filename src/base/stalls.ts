@@ -5,7 +5,7 @@ export type StallFields = Readonly<Record<string, string | number | boolean | nu
  * What a program picks stalls by, so that messages can be reworded. DescribeStalls carries these words to other versions,
  * so never rename one. Add a kind when a program needs it.
  */
-export type StallKind = 'transaction-too-large' | 'other';
+export type StallKind = 'transaction-too-large' | 'coordinator-retention' | 'other';
 
 /** Something that keeps a partition, a group, a transaction, a replica or a node from making progress. */
 export interface Stall {

@@ -116,7 +116,7 @@ function parseText(key: ConfigKey, text: string): string | InvalidValue {
   return text;
 }
 
-/** Formats a valid value as Kafka's DescribeConfigs does, without insignificant spaces. */
+/** Formats a valid value for DescribeConfigs, without insignificant spaces. A number stays as it was typed. */
 export function configValueText(key: ConfigKey, text: string): string {
   if (key.type === 'PASSWORD') return text;
   const trimmed = text.trim();

@@ -1,3 +1,4 @@
+import { protectiveConfigs } from '../config/coordinator_topics.ts';
 import { MIN_INSYNC_KEY, STORED_REPLICAS_KEY } from '../config/replica_defaults.ts';
 import { textToStore } from '../config/stored_value.ts';
 import {
@@ -102,12 +103,15 @@ export class ConfigManager {
       ...resource,
       configs: resource.configs.map((config) => ({ ...config, configOperation: configOperation.set })),
     }));
-    return this.#plan(changed, ({ configs }, present) => {
+    return this.#plan(changed, ({ resourceType, resourceName, configs }, present) => {
       const changes = new Map(configs.map(({ name, value }) => [name, storedValue(name, value)]));
-      // Tools for Apache Kafka do not know the cluster's number of replicas, and would remove it by accident.
-      for (const name of present.keys()) {
-        if (!changes.has(name) && name !== STORED_REPLICAS_KEY) changes.set(name, null);
-      }
+      // A tool that sets one config would remove these by accident: the cluster's number of replicas, which Apache Kafka
+      // does not have, and the configs that keep retention away from a coordinator's log.
+      const kept =
+        resourceType === configResourceType.topic
+          ? Object.keys(protectiveConfigs(resourceName))
+          : [STORED_REPLICAS_KEY];
+      for (const name of present.keys()) if (!changes.has(name) && !kept.includes(name)) changes.set(name, null);
       return changes;
     });
   }

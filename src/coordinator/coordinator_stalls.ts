@@ -1,6 +1,6 @@
 import type { Deadline, Deadlines } from '../base/deadlines.ts';
 import { PartitionTally } from '../base/partition_tally.ts';
-import type { StallFields, Stalls } from '../base/stalls.ts';
+import type { StallFields, StallKind, Stalls } from '../base/stalls.ts';
 import { TRANSACTIONS_TOPIC } from '../metadata/topic_image.ts';
 import type { Clock } from '../port/clock.ts';
 
@@ -78,8 +78,12 @@ export class CoordinatorStalls {
     if (details === undefined) return this.#stalls.clear(key);
     const tally = new PartitionTally();
     for (const partition of partitions.keys()) tally.add(this.#topic, partition);
-    const kind = subject === 'size' && this.#topic === TRANSACTIONS_TOPIC ? 'transaction-too-large' : 'other';
-    this.#stalls.report(key, message, { ...tally.fields, ...details }, kind);
+    this.#stalls.report(key, message, { ...tally.fields, ...details }, this.#kindOf(subject));
+  }
+
+  #kindOf(subject: StallSubject): StallKind {
+    if (subject === 'retention') return 'coordinator-retention';
+    return subject === 'size' && this.#topic === TRANSACTIONS_TOPIC ? 'transaction-too-large' : 'other';
   }
 }
 

@@ -170,4 +170,9 @@ test('a leader of __transaction_state that serves no transactions, or cannot sto
     { kind: 'of-a-newer-version', message: cause },
   ]);
   deepEqual(reworded.warnings, ['on broker 1, it is too large']);
+  const deleting = await healthWith('__consumer_offsets', true, [
+    { kind: 'coordinator-retention', message: 'offsets go' },
+  ]);
+  deepEqual(deleting.warnings, ['on broker 1, offsets go']);
+  deepEqual((await healthWith('__consumer_offsets', false)).warnings, []);
 });

@@ -46,7 +46,7 @@ class Cluster {
         dynamic: (id) => this.configs.ofBroker(id),
         kafkaTiering: 'off',
       }),
-      hasTopic: (name) => name === 'orders',
+      hasTopic: (name) => name === 'orders' || name === '__consumer_offsets',
       tracksEligibleReplicas: () => tracksEligibleReplicas,
       eligibleReplicas: new EligibleReplicas(new ImageView(image, columns, resolveNode(''))),
     });
@@ -467,4 +467,16 @@ test('configs of a standby controller that depend on each other can only be remo
     }
     assert.deepEqual(cluster.change(broker, '77', ...names.map((name) => remove(name))), DONE);
   }
+});
+
+test('I8: a request that replaces the configs of __consumer_offsets leaves it compacted, unless it names the policy', () => {
+  const cluster = new Cluster();
+  const policyAfter = (name: string, configs: Record<string, string>): string | undefined => {
+    assert.deepEqual(cluster.change(topic, name, set('cleanup.policy', 'compact')), DONE);
+    assert.deepEqual(cluster.replace(topic, name, configs), DONE);
+    return cluster.configs.of(topic, name).get('cleanup.policy');
+  };
+  assert.equal(policyAfter('__consumer_offsets', { 'segment.ms': '1000' }), 'compact');
+  assert.equal(policyAfter('__consumer_offsets', { 'cleanup.policy': 'delete' }), 'delete');
+  assert.equal(policyAfter('orders', { 'segment.ms': '1000' }), undefined);
 });
