@@ -185,7 +185,7 @@ function openMetadata(
       describeLackOfSpace(config, metadata, localReplicas);
     if (missing !== null) return missing;
     reportLosses(ports, config, parts, foundLogs);
-    noteDirectories(ports, directories, config.storage.lostDirectories, image.features.metadataVersion);
+    noteDirectories(ports, directories, config, image);
     warnOfLoneStrays(ports, directories, localReplicas);
     if (config.authorizer === null && image.acls.entries.size > 0) {
       const message =

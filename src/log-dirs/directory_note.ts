@@ -1,13 +1,15 @@
 /** A file beside the metadata log, with those facts about this node's log directories that the metadata does not keep. */
 import type { Uuid } from '../base/uuid.ts';
+import type { NodeConfig } from '../config/node_config.ts';
 import { readWholeFile, replaceFile } from '../log/atomic_file.ts';
 import { METADATA_VERSION_OF } from '../metadata/features.ts';
+import type { MetadataImage } from '../metadata/metadata_image.ts';
 import { DiskError } from '../port/disk.ts';
 import { bootstrapCheckpointPath } from './first_records.ts';
 import type { StoragePorts } from './storage_ports.ts';
 
 export interface DirectoryNote {
-  /** The directories of the last start. Empty from `metadata.version` 3.7-IV2 on, where the broker's registration has them. */
+  /** The directories of the last start. Empty if the broker's registration has them, as it does from `metadata.version` 3.7-IV2 on. */
   readonly used: readonly Uuid[];
   /** The directories that `millrace.lost.directories` has given up, and that no start has used since. */
   readonly lost: readonly Uuid[];
@@ -32,23 +34,21 @@ export function readDirectoryNote({ disk, kernels }: Ports, metadataPath: string
 
 /**
  * Brings the note up to date. A failure is only logged, because the disk may just be full. Blocks.
- *
- * @param givenUp `millrace.lost.directories`
- * @param metadataVersion 0 if the first leader of a new cluster has not written it yet
  */
 export function noteDirectories(
   { disk, kernels, log }: Ports,
   { all, metadata, note }: StartedDirectories,
-  givenUp: readonly Uuid[],
-  metadataVersion: number,
+  { nodeId, storage }: NodeConfig,
+  { features, cluster }: Pick<MetadataImage, 'features' | 'cluster'>,
 ): void {
-  // Only a format for an older release writes that checkpoint.
-  const keepsUsed =
-    metadataVersion === 0
+  // The version is 0 until the first leader has written it. Only a format for an older release writes that checkpoint.
+  const isOld =
+    features.metadataVersion === 0
       ? disk.exists(bootstrapCheckpointPath(metadata.path))
-      : metadataVersion < METADATA_VERSION_OF.directoryAssignment;
+      : features.metadataVersion < METADATA_VERSION_OF.directoryAssignment;
+  const keepsUsed = isOld || cluster.brokers.get(nodeId)?.logDirectories.length === 0;
   const online = all.filter(({ failure }) => failure === null).map(({ id }) => id);
-  const lost = [...note.lost, ...givenUp].filter((id) => !online.includes(id));
+  const lost = [...note.lost, ...storage.lostDirectories].filter((id) => !online.includes(id));
   // The id of a failed directory may be unreadable, so it can be any of the former ones.
   const failed = online.length === all.length ? [] : note.used.filter((id) => !lost.includes(id));
   const text = textOf({ used: keepsUsed ? [...online, ...failed] : [], lost });

@@ -11,10 +11,10 @@ import type { ControlPorts } from '../control_ports.ts';
 export interface DisplacedLogs {
   /** Names of the partitions, for a message. */
   readonly partitions: string;
-  /** The directories in which the broker has last had them. */
+  /** The directories in which the broker last had them. */
   readonly missing: readonly Uuid[];
-  /** The directories that have their logs now, and of which nothing shows that the broker's last process has used them. */
-  readonly strangers: readonly LogDir[];
+  /** The directories that hold their logs now, unless the broker's last process is known to have used them. */
+  readonly unregistered: readonly LogDir[];
   /** The addresses of that process, if it still counts as alive. */
   readonly runsAt: string | null;
 }
@@ -26,8 +26,8 @@ export function checkDisplaced(
   displaced: DisplacedLogs | null,
 ): string | null {
   if (displaced === null) return null;
-  const { partitions, missing, strangers, runsAt } = displaced;
-  const former = strangers.find((directory) => wasUsed(disk, directory));
+  const { partitions, missing, unregistered, runsAt } = displaced;
+  const former = unregistered.find((directory) => wasUsed(disk, directory));
   if (former === undefined) {
     log.warn(MOVED, { partitions });
     return null;

@@ -83,7 +83,7 @@ export class ReplicaDirectories {
   findRefusal(foundLogs: LostLogSigns, isControllerOlder: boolean | null = null): string | null {
     const online = this.#onlineIds();
     this.#formerEpoch = this.#image.cluster.brokers.get(this.#config.nodeId)?.epoch ?? -1;
-    this.#gone = this.#formerIds.filter((id) => !online.has(id));
+    this.#gone = this.#lastUsedIds.filter((id) => !online.has(id));
     const missing = new Set<Uuid>();
     const partitions: string[] = [];
     for (const { name, state } of this.#partitions((slot) => this.#withoutLog.has(slot))) {
@@ -174,28 +174,28 @@ export class ReplicaDirectories {
   findDisplaced(): DisplacedLogs | null {
     const { nodeId, storage } = this.#config;
     const online = this.#onlineIds();
-    const former = this.#formerIds;
+    const lastUsed = this.#lastUsedIds;
     const registered = this.#image.cluster.brokers.get(nodeId);
     const missing = new Set<Uuid>();
-    const strangers = new Set<LogDir>();
+    const unregistered = new Set<LogDir>();
     const names: string[] = [];
     for (const { slot, name, state } of this.#partitions((slot) => !this.#withoutLog.has(slot))) {
       if (!state.replicas.includes(nodeId)) continue;
       const holder = this.#directories.all[this.#memory.table.row(slot).logDirectory]!;
       const recorded = this.#recordedFor(state);
       // If the metadata names no directory, only the note can tell that the holder was given up.
-      const origins = isKnown(recorded) ? [recorded] : this.#directories.note.lost.includes(holder.id) ? former : [];
+      const origins = isKnown(recorded) ? [recorded] : this.#directories.note.lost.includes(holder.id) ? lastUsed : [];
       const absent = origins.filter((id) => !online.has(id) && !storage.lostDirectories.includes(id));
       if (absent.length === 0) continue;
       for (const id of absent) missing.add(id);
       // Such a mark shows that the whole directory was copied, or that the metadata is older than the directory.
       const isRecent = holder.cleanBrokerEpoch >= (registered?.epoch ?? Infinity);
-      if (!isRecent && !former.includes(holder.id)) strangers.add(holder);
+      if (!isRecent && !lastUsed.includes(holder.id)) unregistered.add(holder);
       names.push(name);
     }
     if (names.length === 0) return null;
     const runsAt = registered === undefined || registered.isFenced ? null : addressesOf(registered);
-    return { partitions: shortened(names), missing: [...missing], strangers: [...strangers], runsAt };
+    return { partitions: shortened(names), missing: [...missing], unregistered: [...unregistered], runsAt };
   }
 
   /** Returns the names of the partitions that start again without records, because their directory is given up. */
@@ -233,8 +233,8 @@ export class ReplicaDirectories {
     return false;
   }
 
-  /** Ids of the directories that the broker's former process has used. */
-  get #formerIds(): readonly Uuid[] {
+  /** Ids of the directories that the broker used in its last run. */
+  get #lastUsedIds(): readonly Uuid[] {
     const registered = this.#image.cluster.brokers.get(this.#config.nodeId)?.logDirectories ?? [];
     return registered.length > 0 ? registered : this.#directories.note.used;
   }
@@ -374,13 +374,13 @@ export class ReplicaDirectories {
     const { all } = this.#directories;
     const { nodeId } = this.#config;
     const registered = this.#image.cluster.brokers.get(nodeId);
-    const former = this.#formerIds;
-    if (registered !== undefined && !all.some(({ id }) => former.includes(id))) {
+    const lastUsed = this.#lastUsedIds;
+    if (registered !== undefined && !all.some(({ id }) => lastUsed.includes(id))) {
       return this.#messageOfConflict(registered, ids);
     }
     const used = this.#usedIds();
     // A directory that the broker has registered is mounted, even if it has no partitions.
-    const empty = all.filter(({ id }) => !used.has(id) && !former.includes(id)).map(({ path }) => path);
+    const empty = all.filter(({ id }) => !used.has(id) && !lastUsed.includes(id)).map(({ path }) => path);
     const advice =
       empty.length === 0
         ? 'Add the missing directory to log.dirs again.'
