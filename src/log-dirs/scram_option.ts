@@ -84,7 +84,7 @@ function saltedPasswordWarnings(option: string): string[] {
   const [bytes, needed] = [decodeBase64(fields.get('saltedpassword')!)!.length, DIGEST_BYTES[digest]];
   if (bytes === needed) return [];
   return [
-    `--add-scram: the saltedpassword of ${fields.get('name')} has ${bytes} bytes, but ${name} needs ${needed}, so no password fits`,
+    `--add-scram: the saltedpassword of ${fields.get('name')} has a length of ${bytes}, but ${name} needs ${needed} bytes, so no password fits`,
   ];
 }
 

@@ -100,7 +100,10 @@ test('a salted password of a wrong length is warned of', async () => {
     deepEqual(request, { kind: 'end', exitCode: 0 });
     return complained;
   };
-  match(await complaintOf(512, 32), /^warning: .* of a has 32 bytes, but SCRAM-SHA-512 needs 64, so no password fits/);
+  match(
+    await complaintOf(512, 32),
+    /^warning: .* of a has a length of 32, but SCRAM-SHA-512 needs 64 bytes, so no password fits/,
+  );
   deepEqual([await complaintOf(256, 32), await complaintOf(512, 64)], ['', '']);
 });
 

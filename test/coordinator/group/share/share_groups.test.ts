@@ -105,5 +105,5 @@ test('OffsetFetch checks no member of a share group', async () => {
   const queue = await Queue.create(new VirtualNode(), 'jobs');
   await queue.join();
   const groups = [{ groupId: queue.name, memberId: 'unknown', memberEpoch: 1, topics: null }];
-  deepEqual(valuesOf(await queue.succeed('OffsetFetch', { groups, requireStable: false }), 'errorCode'), [0]);
+  deepEqual(valuesOf(await queue.succeed('OffsetFetch', { groups, requireStable: false }), 'errorCode'), [0, 0]);
 });
