@@ -226,7 +226,7 @@ const VANISHED =
 const GIVEN_UP =
   'partitions start again without records, because millrace.lost.directories has given up their log directory';
 const OLDER_COPY =
-  'this log directory is an older copy, so partitions without another replica lack the newer records; unless you have restored a backup, stop the node at once and start the newer copy';
+  'this log directory looks like an older copy, whose partitions lack the newer records unless they have other replicas; that is expected after a restore, or if the last start was stopped before it was ready. Otherwise stop the node at once, and start the newer copy';
 const NOT_LOST =
   'millrace.lost.directories names a log directory that works; remove its id there, or its partitions start empty when its disk is not mounted';
 

@@ -23,8 +23,6 @@ export class SuccessorWatch {
   /** A later process with this node's id, on other disks. */
   #successor: BrokerImage | null = null;
   #wasRegistered = false;
-  /** True from the removal of the registration until `findReplacement` has looked at the partitions. */
-  #isRemoved = false;
 
   constructor(options: SuccessorWatchOptions) {
     this.#options = options;
@@ -34,8 +32,8 @@ export class SuccessorWatch {
   brokerChanged(): void {
     const { metadata, config, directories, replicaDirectories, hosted } = this.#options;
     const present = metadata.image.cluster.brokers.get(config.nodeId);
-    if (present === undefined) this.#isRemoved = this.#wasRegistered;
-    else if (present.incarnationId === directories.incarnationId) {
+    if (present === undefined) return;
+    if (present.incarnationId === directories.incarnationId) {
       this.#wasRegistered = true;
       if (hosted.size === 0) this.#successor = null;
     } else if (present.epoch > replicaDirectories.formerEpoch && this.#isSuccessor(present)) this.#successor = present;
@@ -43,11 +41,11 @@ export class SuccessorWatch {
 
   /** Returns why the node must end, or null. A broker without partitions has nothing to hide. */
   findReplacement(): string | null {
-    const { config, replicaDirectories, hosted } = this.#options;
+    const { metadata, config, replicaDirectories, hosted } = this.#options;
+    if (hosted.size === 0) return null;
     // A snapshot may no longer have the successor's registration, but its partitions still name the successor's disks.
-    const isReplaced = this.#successor !== null || (this.#isRemoved && replicaDirectories.namesForeignDirectory());
-    this.#isRemoved = false;
-    if (!isReplaced || hosted.size === 0) return null;
+    const isRemoved = this.#wasRegistered && !metadata.image.cluster.brokers.has(config.nodeId);
+    if (this.#successor === null && !(isRemoved && replicaDirectories.namesForeignDirectory())) return null;
     const other = this.#successor === null ? 'another one' : `the one at ${addressesOf(this.#successor)}`;
     return (
       `This broker was replaced: ${other} has registered with node.id=${config.nodeId} on other disks, so the logs here ` +
@@ -59,6 +57,7 @@ export class SuccessorWatch {
     const { config, directories } = this.#options;
     const hasAny = (ids: readonly Uuid[]): boolean => logDirectories.some((id) => ids.includes(id));
     if (hasAny(config.storage.lostDirectories)) return false;
+    if (this.#wasRegistered) return true;
     // With these directories, it can be a late registration of the former process. Only a copy of them gets unfenced.
     const mayBeFormer = logDirectories.length === 0 || hasAny(directories.all.map(({ id }) => id));
     return !mayBeFormer || !isFenced;

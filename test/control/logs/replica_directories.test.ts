@@ -350,7 +350,7 @@ test('the node warns of an older copy of a log directory, but not of one that wa
   const warned = (): unknown[] => {
     assert.equal(machine.start(), null);
     machine.stop();
-    const lines = machine.node.log.lines.splice(0).filter(({ message }) => message.includes('is an older copy'));
+    const lines = machine.node.log.lines.splice(0).filter(({ message }) => message.includes('like an older copy'));
     return lines.map(({ fields }) => fields.directory);
   };
   const { disk } = machine.node;

@@ -40,12 +40,18 @@ test('a later process on other disks is a successor', () => {
   match(registered().reads(7, ['second']).replacement!, REPLACED);
   match(registered().reads(7, ['second']).readsRemoval().replacement!, REPLACED);
   match(new Broker().reads(7, ['second']).replacement!, REPLACED, 'before this process has registered');
-  match(registered().reads(7, ['first'], false).replacement!, REPLACED, 'a copy of its disks serves');
+  match(new Broker().reads(7, ['first'], false).replacement!, REPLACED, 'a copy of its disks serves');
+  match(
+    registered().reads(7, ['first']).replacement!,
+    REPLACED,
+    'a copy has served, and a snapshot shows only its end',
+  );
 });
 
 test('the former process is no successor, even if it registers late', () => {
   equal(new Broker().reads(5, ['second'], false).reads(6, ['first'], false).replacement, null);
-  for (const others of [['first'], ['lost'], []]) equal(registered().reads(7, others).replacement, null);
+  for (const others of [['first'], ['lost'], []]) equal(new Broker().reads(7, others).replacement, null);
+  equal(registered().reads(7, ['lost'], false).replacement, null);
 });
 
 test('a broker without partitions ends only when its successor gets some', () => {
@@ -63,5 +69,5 @@ test('the directories of the partitions tell of a successor that a snapshot no l
   const broker = registered();
   equal(broker.readsRemoval().replacement, null);
   broker.namesForeignDirectory = true;
-  match(broker.readsRemoval().replacement!, /^This broker was replaced: another one /);
+  match(broker.replacement!, /^This broker was replaced: another one /);
 });
