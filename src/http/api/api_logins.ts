@@ -103,14 +103,19 @@ export class ApiLogins {
     };
   }
 
-  /** Prefers this node, and a listener that takes the user's password or token. The listener between brokers comes last. */
+  /** Prefers this node, and a listener that takes the user's certificate, password or token. The listener between brokers comes last. */
   #bootstrap({ isByCertificate }: Login): RegisteredEndpoint | null {
     const node = this.#host.node!;
     const { brokers } = node.image().cluster;
     const { endpoints = [] } =
       brokers.get(node.config.nodeId) ?? brokers.values().find(({ isFenced }) => !isFenced) ?? {};
-    const withSasl = endpoints.filter(({ securityProtocol }) => SECURITY_PROTOCOLS[securityProtocol]?.includes('SASL'));
-    const usable = isByCertificate || withSasl.length === 0 ? endpoints : withSasl;
+    const fitting = endpoints.filter(({ name, securityProtocol }) => {
+      if (isByCertificate === true) return SECURITY_PROTOCOLS[securityProtocol] === 'SSL';
+      const sasl = node.config.listeners.find((listener) => listener.name === name)?.sasl;
+      const isKerberosOnly = sasl?.mechanisms.every((mechanism) => mechanism.name === 'GSSAPI') === true;
+      return SECURITY_PROTOCOLS[securityProtocol]?.includes('SASL') && !isKerberosOnly;
+    });
+    const usable = fitting.length === 0 ? endpoints : fitting;
     return usable.find(({ name }) => name !== node.config.interBrokerListener) ?? usable[0] ?? null;
   }
 }

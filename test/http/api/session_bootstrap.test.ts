@@ -51,7 +51,9 @@ listener.name.http.ssl.client.auth=requested
 listener.name.http.ssl.principal.mapping.rules=DEFAULT
 listener.name.http.ssl.keystore.location=${fileWith(t, pem)}
 listener.name.http.ssl.truststore.location=${fileWith(t, authority.certificate)}`;
-  const { url } = await smallApi(t, FILE + tls, { image: imageWith({ INNER: 'SASL_SSL', OUTER: 'SSL' }) });
+  const { url } = await smallApi(t, FILE + tls, {
+    image: imageWith({ INNER: 'SASL_SSL', SASL: 'SASL_SSL', OUTER: 'SSL' }),
+  });
   const { body } = await get(`${url}/api/v1/session`, { ca: authority.certificate, key: pem, cert: pem });
   equal((JSON.parse(body) as SessionState).bootstrap, 'OUTER:1');
 });
