@@ -51,7 +51,7 @@ function propertyWords([key, value]: KeyValue): string[] {
 }
 
 const HARMLESS_KEY =
-  /^(?:bootstrap\.\w+|metadata\.broker\.list|security\.protocol|sasl\.(?:mechanisms?|username)|ssl\.[\w.]+\.(?:location|type|algorithm))$/;
+  /^(?:bootstrap\.\w+|metadata\.broker\.list|security\.protocol|sasl\.(?:mechanisms?|username|kerberos\.service\.name|[\w.]+\.client\.id)|ssl\.[\w.]+\.(?:location|type|algorithm))$/;
 
 /** Patterns of the commands that ask a cluster. */
 const COMMANDS = [

@@ -104,7 +104,7 @@ async function checkGreeting(target: Target): Promise<Check[]> {
   const ownKey =
     tls === null || answer.cause === 'silence'
       ? ''
-      : 'The broker may refuse the certificate in ssl.keystore.location, as expired or untrusted. ';
+      : 'The broker may refuse the certificate in ssl.keystore.location, as expired or untrusted. Its complaint about a client without TLS comes from this check. ';
   const advice = `${ownKey}Read the broker's log: it serves nobody while its disk hangs. Check the broker's max.connections.`;
   return [failed('protocol', finding, `${advice} ${toListener} if it names another server.`)];
 }
