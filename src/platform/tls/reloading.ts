@@ -196,13 +196,16 @@ export class ReloadingContext {
       sameKey.reduce((one, other) => (other.validToDate > one.validToDate ? other : one)),
     );
     const remedy = this.#settings.isRenewedByNode === true ? AWAIT_RENEWAL : 'replace it';
-    for (const { raw, validFromDate, validToDate } of [...own, ...newest]) {
+    for (const certificate of [...own, ...newest]) {
+      const { raw, validFromDate, validToDate } = certificate;
       const leftMs = validToDate.getTime() - Date.now();
       if (leftMs >= 0) this.#warnAtMs = Math.min(this.#warnAtMs, validToDate.getTime() + 1);
       // Nobody replaces a certificate by hand that was issued for a few hours.
       const isShortLived = validToDate.getTime() - validFromDate.getTime() < 1.5 * DAY_MS;
       if (leftMs > WARNING_MS || (isShortLived && leftMs >= 0)) continue;
-      const fields = { subject: subjectOf(raw), validUntil: validToDate.toISOString() };
+      const store = own.includes(certificate) ? this.#settings.keys : this.#settings.trust;
+      const file = store !== null && 'path' in store ? { file: store.path } : {};
+      const fields = { subject: subjectOf(raw), validUntil: validToDate.toISOString(), ...file };
       if (leftMs < 0) this.#log?.error(`a TLS certificate has expired; ${remedy}`, fields);
       else this.#log?.warn(`a TLS certificate expires soon; ${remedy}`, fields);
     }

@@ -12,7 +12,10 @@ export class ClosingLog {
     this.#log = log;
   }
 
-  note(nowMs: number, fields: { readonly peer: string; readonly listener: string; readonly why: string }): void {
+  note(
+    nowMs: number,
+    fields: { readonly peer: string; readonly listener: string; readonly why: string; readonly principal?: string },
+  ): void {
     if (nowMs - this.#linesSinceMs >= 1000) {
       this.#linesSinceMs = nowMs;
       this.#lines = 0;

@@ -6,6 +6,7 @@ import type { Log } from '../../port/log.ts';
 import type { Socket } from '../../port/network.ts';
 import type { SaslListener } from '../../security/sasl/sasl_listener.ts';
 import type { LoggedIn } from '../../security/sasl/server_login.ts';
+import { ANONYMOUS } from '../../security/session.ts';
 import type { Arena } from '../../shared-memory/arena.ts';
 import type { ConnectionClaim } from '../../shared-memory/connection_limits.ts';
 import { counter, type CounterBlock } from '../../shared-memory/counters.ts';
@@ -340,7 +341,9 @@ export class Connections {
 
   #logClosing(connection: Connection, why: string): void {
     const peer = `${connection.remoteAddress}:${connection.socket.remotePort}`;
-    this.#closings.note(this.nowMs(), { peer, listener: this.#host.listenerName(connection.listener), why });
+    const { principal } = connection.session;
+    const fields = { peer, listener: this.#host.listenerName(connection.listener), why };
+    this.#closings.note(this.nowMs(), principal === ANONYMOUS ? fields : { ...fields, principal });
   }
 
   /** Closes a connection at once. The client may lose responses that it has not received yet. */

@@ -427,7 +427,8 @@ test('swapped files serve new connections, bad ones are refused, and old connect
   assert.equal(await seenBy('client', settings({ trust })), 'CN=first');
   old.client.socket.write([Buffer.from('still here')], 1);
   await old.server.untilBytes(10);
-  const expected = /^refused.*not belong.*\nrefused.*CN=late is valid only.*\nloaded.*\n.*expires soon.*CN=second.*$/;
+  const expected =
+    /^refused.*not belong.*\nrefused.*CN=late is valid only.*\nloaded.*\n.*expires soon.*CN=second.*"file":.*$/;
   assert.match(lines.join('\n'), expected);
 });
 

@@ -197,6 +197,10 @@ test('a login moves with its connection, and still expires', () => {
     () => {},
   );
   node.runUntil(() => !client.isOpen);
+  assert.equal(
+    node.node.log.lines.findLast(({ message }) => message === 'closed a connection')?.fields.principal,
+    'User:alice',
+  );
 });
 
 test('a connection that acts for a user stays, because the next shard would take it for the node', () => {
