@@ -216,7 +216,9 @@ function reportLosses(
   if (givenUp !== null) log.warn(GIVEN_UP, { partitions: givenUp });
   for (const directory of replicaDirectories.findOlderCopies()) log.warn(OLDER_COPY, { directory });
   for (const { id, path, failure } of directories.all) {
-    if (failure === null && storage.lostDirectories.includes(id)) log.warn(NOT_LOST, { directory: path });
+    if (failure !== null) continue;
+    if (storage.lostDirectories.includes(id)) log.warn(NOT_LOST, { directory: path });
+    else if (directories.note.lost.includes(id)) log.warn(RETURNED, { directory: path });
   }
 }
 
@@ -227,6 +229,8 @@ const GIVEN_UP =
   'partitions start again without records, because millrace.lost.directories has given up their log directory';
 const OLDER_COPY =
   'this log directory looks like an older copy, whose partitions lack the newer records unless they have other replicas; that is expected after a restore, or if the last start was stopped before it was ready. Otherwise stop the node at once, and start the newer copy';
+const RETURNED =
+  'this log directory was given up as lost, and is in use again; if another disk has taken records in its place, stop the node and put that back';
 const NOT_LOST =
   'millrace.lost.directories names a log directory that works; remove its id there, or its partitions start empty when its disk is not mounted';
 

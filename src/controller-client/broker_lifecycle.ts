@@ -162,7 +162,7 @@ export class BrokerLifecycle {
     this.#take(event, nowMs, effects);
     if (!this.#hasEnded) this.#checkTime(nowMs, effects);
     if (this.#hasEnded || nowMs < this.#exchange.nextMs) return effects;
-    if (this.#epoch < 0 && !this.#knowsRegistration(nowMs)) this.#exchange.repeat(nowMs);
+    if (this.#epoch < 0 && !this.#hasRecentMetadata(nowMs)) this.#exchange.repeat(nowMs);
     else effects.push({ kind: 'ask', request: this.#request(), number: this.#exchange.begin(nowMs) });
     return effects;
   }
@@ -171,7 +171,7 @@ export class BrokerLifecycle {
    * Whether the metadata is recent enough to show a successor, which ends this node. A new registration would hide that
    * successor from this process and from the next start.
    */
-  #knowsRegistration(nowMs: number): boolean {
+  #hasRecentMetadata(nowMs: number): boolean {
     return this.#options.metadata.currentMs() >= Math.max(this.#lostMs, nowMs - METADATA_AGE_MS_MAX);
   }
 

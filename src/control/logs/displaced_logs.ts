@@ -41,7 +41,7 @@ export function checkDisplaced(
   return (
     `Log directory ${former.path} is outdated, because this broker has run without it.${warning} The newer records of ${partitions} ` +
     `are in the directory with directory.id=${missing.join(' or ')}, ${advice} If you have moved the logs from there yourself, ` +
-    `or want to go on without the newer records, set millrace.lost.directories=${missing.join(',')}.`
+    `have restored metadata from before that directory was replaced, or want to go on without the newer records, set millrace.lost.directories=${missing.join(',')}.`
   );
 }
 

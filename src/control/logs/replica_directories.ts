@@ -183,14 +183,15 @@ export class ReplicaDirectories {
       if (!state.replicas.includes(nodeId)) continue;
       const holder = this.#directories.all[this.#memory.table.row(slot).logDirectory]!;
       const recorded = this.#recordedFor(state);
+      const isGivenUp = this.#directories.note.lost.includes(holder.id);
       // If the metadata names no directory, only the note can tell that the holder was given up.
-      const origins = isKnown(recorded) ? [recorded] : this.#directories.note.lost.includes(holder.id) ? lastUsed : [];
+      const origins = isKnown(recorded) ? [recorded] : isGivenUp ? lastUsed : [];
       const absent = origins.filter((id) => !online.has(id) && !storage.lostDirectories.includes(id));
       if (absent.length === 0) continue;
       for (const id of absent) missing.add(id);
-      // Such a mark shows that the whole directory was copied, or that the metadata is older than the directory.
-      const isRecent = holder.cleanBrokerEpoch >= (registered?.epoch ?? Infinity);
-      if (!isRecent && !lastUsed.includes(holder.id)) unregistered.add(holder);
+      // The mark of the last stop shows that the whole directory was copied.
+      const isLastUsed = lastUsed.includes(holder.id) || holder.cleanBrokerEpoch === registered?.epoch;
+      if (isGivenUp || !isLastUsed) unregistered.add(holder);
       names.push(name);
     }
     if (names.length === 0) return null;

@@ -35,8 +35,10 @@ export class SuccessorWatch {
     if (present === undefined) return;
     if (present.incarnationId === directories.incarnationId) {
       this.#wasRegistered = true;
+      // It had no logs when it registered again, so it hides nothing.
       if (hosted.size === 0) this.#successor = null;
-    } else if (present.epoch > replicaDirectories.formerEpoch && this.#isSuccessor(present)) this.#successor = present;
+    } else if (present.epoch > replicaDirectories.formerEpoch && (this.#wasRegistered || !this.#mayBeFormer(present)))
+      this.#successor = present;
   }
 
   /** Returns why the node must end, or null. A broker without partitions has nothing to hide. */
@@ -53,13 +55,12 @@ export class SuccessorWatch {
     );
   }
 
-  #isSuccessor({ logDirectories, isFenced }: BrokerImage): boolean {
+  /** Whether a registration in front of this process's own can be a late one of the former process. */
+  #mayBeFormer({ logDirectories, isFenced }: BrokerImage): boolean {
     const { config, directories } = this.#options;
     const hasAny = (ids: readonly Uuid[]): boolean => logDirectories.some((id) => ids.includes(id));
-    if (hasAny(config.storage.lostDirectories)) return false;
-    if (this.#wasRegistered) return true;
-    // With these directories, it can be a late registration of the former process. Only a copy of them gets unfenced.
-    const mayBeFormer = logDirectories.length === 0 || hasAny(directories.all.map(({ id }) => id));
-    return !mayBeFormer || !isFenced;
+    if (hasAny(config.storage.lostDirectories)) return true;
+    // A process that has ended cannot be unfenced, but a copy of its disks can.
+    return isFenced && (logDirectories.length === 0 || hasAny(directories.all.map(({ id }) => id)));
   }
 }

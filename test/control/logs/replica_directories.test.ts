@@ -245,18 +245,21 @@ function addFormerDisk({ node }: Machine, directories: string[]): void {
   node.config = { ...node.config, storage: { ...node.config.storage, directories: [...directories, '/unmounted'] } };
 }
 
-test('a successor that was stopped cleanly is not refused by the metadata from before its time', () => {
+test('after a restore of the metadata, its epochs prove nothing about a disk', () => {
   const machine = withTopic();
   const { disk } = machine.node;
   const isMetadata = ([path]: readonly [string, unknown]): boolean => path.includes(METADATA_TOPIC_DIRECTORY);
   const backup = [...copyOf(disk)].filter(isMetadata);
-  unmount(machine);
+  const mount = unmount(machine);
   machine.configure(2, [idIn(machine.start())]);
   assert.equal(machine.start(), null);
   machine.stop();
   machine.configure(2);
   restore(disk, new Map([...[...copyOf(disk)].filter((file) => !isMetadata(file)), ...backup]));
+  assert.match(machine.start()!, /is outdated.* have restored metadata from before/);
+  mount();
   assert.equal(machine.start(), null);
+  assert.ok(machine.node.log.has('warn', 'was given up as lost, and is in use again'));
 });
 
 test('a disk that was given up is named even if it lacks a partition of its successor', () => {
@@ -670,7 +673,12 @@ test('a working replica is reported to Apache Kafka again if its partition has n
 test('all replicas are reviewed when the controller changes its kind', (context) => {
   const replicaDirectories = { isUnderKafka: false, hasKafkaController: false };
   const metadata = { image: imageWithColumns().image, leadership: { leaderId: 1 } };
-  const registration = new NodeRegistration({ config: { nodeId: 2 }, metadata, replicaDirectories } as never);
+  const registration = new NodeRegistration({
+    config: { nodeId: 2 },
+    metadata,
+    replicaDirectories,
+    hosted: new Map(),
+  } as never);
   const { mock } = context.mock.method(registration, 'directoryChanged');
   const reviews = [false, true, true, false].map((isUnderKafka) => {
     replicaDirectories.isUnderKafka = isUnderKafka;

@@ -38,6 +38,7 @@ const REPLACED = /^This broker was replaced: the one at there:9092 /;
 
 test('a later process on other disks is a successor', () => {
   match(registered().reads(7, ['second']).replacement!, REPLACED);
+  match(registered().reads(7, ['lost']).replacement!, REPLACED, 'the operator has gone back to the former disk');
   match(registered().reads(7, ['second']).readsRemoval().replacement!, REPLACED);
   match(new Broker().reads(7, ['second']).replacement!, REPLACED, 'before this process has registered');
   match(new Broker().reads(7, ['first'], false).replacement!, REPLACED, 'a copy of its disks serves');
@@ -51,7 +52,6 @@ test('a later process on other disks is a successor', () => {
 test('the former process is no successor, even if it registers late', () => {
   equal(new Broker().reads(5, ['second'], false).reads(6, ['first'], false).replacement, null);
   for (const others of [['first'], ['lost'], []]) equal(new Broker().reads(7, others).replacement, null);
-  equal(registered().reads(7, ['lost'], false).replacement, null);
 });
 
 test('a broker without partitions ends only when its successor gets some', () => {

@@ -1,5 +1,6 @@
 import type { NodeRole } from '../../../src/config/node_config.ts';
 import { METADATA_TOPIC_DIRECTORY } from '../../../src/metadata/metadata_topic.ts';
+import { ErrorCode } from '../../../src/protocol/errors.ts';
 import { write } from '../operations/absences.ts';
 import { copyOf, restore, type DiskCopy } from '../operations/disk_copies.ts';
 import { readBack } from '../operations/disk_troubles.ts';
@@ -33,7 +34,7 @@ const CONTROLLER: readonly NodeRole[] = ['controller'];
 const BROKER: readonly NodeRole[] = ['broker'];
 const BOTH: readonly NodeRole[] = ['broker', 'controller'];
 /** Longer than it takes to replace a machine. */
-const FROZEN_MS = 30_000;
+const FROZEN_MS = 45_000;
 
 function drawOptions(random: SeededRandom): Options {
   const replaced = random.pick(['disk', 'log directory', 'frozen machine'] as const);
@@ -89,25 +90,38 @@ function replaceDisk(site: Site, machine: Machine, replaced: 'disk' | 'log direc
   restore(disk, new Map([...filesOf(copyOf(disk), (path) => !isReplaced(path)), ...filesOf(present, isReplaced)]));
 }
 
+/** The successor gets a new disk or a copy. It may be gone again, and be in no snapshot, when the former process goes on. */
 function replaceFrozen(site: Site, former: Machine): void {
-  const { fleet, ledger, random, world } = site;
+  const { fleet, ledger, random, tools, world } = site;
   const thawsMs = world.nowMs + FROZEN_MS;
   site.note('machine frozen', former.name);
   former.node.pause(FROZEN_MS);
   former.mayRefuse = true;
   const successor = fleet.add({ ...former.file, hasMoved: true });
-  // The cluster does not owe what only that machine has.
+  const isCopy = random.chance(0.3);
+  site.note(isCopy ? 'successor on a copy' : 'successor on a new disk', successor.name);
+  if (isCopy) restore(successor.node.disk, copyOf(former.node.disk));
+  else fleet.format(successor);
+  successor.hasLostDirectory = !isCopy;
+  // The cluster does not owe what only the frozen machine has.
   ledger.strike([former], () => (former.isRetired = true));
-  successor.hasLostDirectory = true;
-  fleet.format(successor);
   if (!settle(site)) return;
   writeToAll(site);
-  if (world.nowMs >= thawsMs) return site.fail('I17 a replacement takes too long', successor.name);
   // Otherwise the controller itself keeps the former process out.
   if (random.chance(0.8)) end(site, successor);
+  // Nothing tells of a copy that was unregistered.
+  if (successor.isDown && !isCopy && random.chance(0.5)) {
+    site.note('successor unregistered', successor.name);
+    site.until(() => tools.unregister(successor.nodeId) === ErrorCode.NONE, 5000, 500);
+  }
+  for (let changes = random.pick([0, 200]); changes > 0 && world.nowMs < thawsMs - 15_000; changes--)
+    tools.changeSomething();
+  if (world.nowMs >= thawsMs) return site.fail('I17 a replacement takes too long', successor.name);
   site.pass(thawsMs - world.nowMs);
   if (!site.until(() => former.refusal !== null, 10_000)) site.fail('I1 a replaced broker goes on', former.name);
-  expectRefusals(site, former);
+  if (former.refusal?.includes('another one has registered') === true) site.note('successor missing from a snapshot');
+  // A start cannot tell the original of a copy from a restored backup.
+  if (!isCopy) expectRefusals(site, former);
 }
 
 /** Starts a node several times, and kills some of these starts at any moment. None may succeed. */
