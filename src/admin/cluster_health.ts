@@ -36,7 +36,7 @@ type Check = keyof typeof NEEDED_PERMISSIONS;
 interface ClusterHealth {
   readonly isHealthy: boolean;
   readonly problems: readonly string[];
-  /** States that are normal during a rolling restart, such as an upgrade. As problems, they would hold it up. */
+  /** What needs attention, but must not hold up a rolling restart, as a problem would. */
   readonly warnings: readonly string[];
   /** What the user may not see. */
   readonly unchecked: readonly Check[];
@@ -111,8 +111,8 @@ export async function checkHealth(cluster: ClusterClient): Promise<ClusterHealth
 }
 
 /**
- * Names the coordinators that run a version without transactions, cannot store one, or lose their state to retention. One
- * oversized transaction or one config can cause that, so it is no problem of the cluster.
+ * Names the coordinators that run a version without transactions, cannot store one, or lose their state to retention. These
+ * are only warnings, because an upgrade or a single client can cause them.
  */
 async function coordinatorWarnings(
   cluster: ClusterClient,

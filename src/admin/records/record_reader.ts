@@ -186,7 +186,7 @@ export class RecordReader implements Disposable {
     if (this.#hasPaused) return;
     this.#hasPaused = true;
     this.#options.warn?.(
-      `broker ${leaderId} pauses this reader for ${Math.round(throttleMs / 1000)} s, because it has exceeded a quota`,
+      `broker ${leaderId} pauses this reader for ${Math.round(throttleMs / 1000)} s, because a quota of its user or client id is exceeded`,
     );
   }
 

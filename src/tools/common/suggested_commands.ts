@@ -65,7 +65,7 @@ const COMMANDS = [
 ];
 /** Captures the command. If it has a `-b`, also the option in front of that, and its value. A line can be wrapped at any space. */
 const SUGGESTED = new RegExp(
-  `((?<![\\w./-])millrace (?:${COMMANDS.join('|')})(?![\\w-]| --help))(?:( --all| \\d+)? -b ([\\w.:]+))?`.replaceAll(
+  `((?<![\\w./-])millrace (?:${COMMANDS.join('|')})(?![\\w-]| --help))(?:( --all| \\d+)? -b ([\\w.:[\\]-]+))?`.replaceAll(
     ' ',
     '\\s+',
   ),

@@ -79,7 +79,7 @@ test('warns once if a quota leaves one response after another empty', async () =
 
 test('warns once of long pauses for a quota', async () => {
   const warnings = (await warningsOfThrottled(300_000)).filter((one) => one.includes('pauses'));
-  deepEqual(warnings, ['broker 1 pauses this reader for 300 s, because it has exceeded a quota']);
+  deepEqual(warnings, ['broker 1 pauses this reader for 300 s, because a quota of its user or client id is exceeded']);
 });
 
 test('reports each cut of the log, even before any new record', async () => {
