@@ -66,9 +66,10 @@ export function withSettings(
   options: ParsedClientOptions & SessionOptions,
   context: CommandContext,
   execute: (settings: ClientSettings, session: Session) => Promise<Report | number>,
+  advisesOn: 'both' | 'stderr' = 'stderr',
 ): Promise<void> {
   let client: ClientOptions = { ...clientOptionsOf(options), usesCurrentProfile: true };
-  const output = withConnectionInAdvice(context.output, () => client, 'stderr');
+  const output = withConnectionInAdvice(context.output, () => client, advisesOn);
   return withSession(options, { ...context, output }, (session) => {
     const settings = usableSettings(client, output);
     if (settings === null) return FAILED;

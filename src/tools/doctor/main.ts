@@ -23,15 +23,21 @@ export const commands: Commands = {
     addClientOptions(command)
       .addHelpText('after', HELP)
       .action((options: ParsedClientOptions & Interests) =>
-        withSettings(options, context, async (settings, { isJson, output }) => {
-          const checks: Check[] = [];
-          for await (const check of examine(clusterOptionsOf(settings), options)) {
-            checks.push(check);
-            if (!isJson) output.say(`${check.status.padEnd(9)}${check.step.padEnd(13)}${visibleText(check.finding)}\n`);
-          }
-          const firstFailure = checks.find(hasFailed) ?? null;
-          return { text: verdictOf(firstFailure), facts: { checks, firstFailure }, exitCode: firstFailure ? 1 : 0 };
-        }),
+        withSettings(
+          options,
+          context,
+          async (settings, { isJson, output }) => {
+            const checks: Check[] = [];
+            for await (const check of examine(clusterOptionsOf(settings), options)) {
+              checks.push(check);
+              if (!isJson)
+                output.say(`${check.status.padEnd(9)}${check.step.padEnd(13)}${visibleText(check.finding)}\n`);
+            }
+            const firstFailure = checks.find(hasFailed) ?? null;
+            return { text: verdictOf(firstFailure), facts: { checks, firstFailure }, exitCode: firstFailure ? 1 : 0 };
+          },
+          'both',
+        ),
       );
   },
 };
