@@ -128,10 +128,11 @@ async function coordinatorWarnings(
     const versions = await orFailure(cluster.versionsOf(nodeId));
     if (versions instanceof AdminError) continue;
     if (!versions.lists(ApiKey.WriteTxnMarkers)) {
-      if (leads(log))
+      if (leads(log)) {
         warnings.push(
           `broker ${nodeId} leads a part of ${log}, but serves no transactions; upgrade it if you use them`,
         );
+      }
       continue;
     }
     const response = await orFailure(cluster.ask(nodeId, DESCRIBE_STALLS, { ofAllNodes: false }));

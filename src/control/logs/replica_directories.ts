@@ -218,8 +218,8 @@ export class ReplicaDirectories {
     const directories = this.#directories;
     const older = findOlderDirectories({ nodeId: this.#config.nodeId, image: this.#image, directories });
     // A directory that was offline in the last run has an older mark too.
-    const registered = this.#image.cluster.brokers.get(this.#config.nodeId)?.logDirectories ?? [];
-    return older.map((at) => directories.all[at]!).flatMap(({ id, path }) => (registered.includes(id) ? path : []));
+    const lastUsed = this.#lastUsedIds;
+    return older.map((at) => directories.all[at]!).flatMap(({ id, path }) => (lastUsed.includes(id) ? path : []));
   }
 
   /** Whether the metadata has a replica of this broker in a directory that neither this process nor the former one has had. */

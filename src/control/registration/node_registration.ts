@@ -47,6 +47,8 @@ export interface NodeRegistrationOptions {
   readonly isDecommissioning: () => boolean;
   /** The broker leads its partitions, and clients are told of it. */
   readonly unfenced: () => void;
+  /** The node must end and stay down, because another process has taken its place. */
+  readonly replaced: (why: string) => void;
   /** The node must end. */
   readonly failed: (why: string) => void;
 }
@@ -165,9 +167,9 @@ export class NodeRegistration {
 
   /** This thread has applied further metadata. */
   applied(): void {
-    const { metadata, config, replicaDirectories, failed } = this.#options;
+    const { metadata, config, replicaDirectories, replaced } = this.#options;
     const replacement = this.#successors.findReplacement();
-    if (replacement !== null) return failed(replacement);
+    if (replacement !== null) return replaced(replacement);
     this.#step({ kind: 'applied' });
     // A running broker registers its directories when `metadata.version` is raised. Its replicas can then be assigned to them.
     const lacked = this.#lacksDirectories;

@@ -1,5 +1,6 @@
 import type { ThreadCalls } from '../../calls/thread_calls.ts';
 import type { NodeConfig } from '../../config/node_config.ts';
+import { markReplaced } from '../../log-dirs/replaced_mark.ts';
 import { ListenerPorts } from '../../shard/shard_boot.ts';
 import type { ControlPorts } from '../control_ports.ts';
 import type { Foundation } from '../foundation.ts';
@@ -48,6 +49,10 @@ export function buildRegisteredNode(options: RegisteredNodeOptions): RegisteredN
     ask: (request, answered) => link.ask(request, answered),
     isDecommissioning: options.isDecommissioning,
     unfenced: options.unfenced,
+    replaced(why) {
+      markReplaced(ports, foundation.directories.metadata.path, why);
+      options.failed(why);
+    },
     failed: options.failed,
   });
   const elections = new LogElections({ ports, config, foundation, calls, registration, wake });

@@ -37,8 +37,9 @@ export class SuccessorWatch {
       this.#wasRegistered = true;
       // It had no logs when it registered again, so it hides nothing.
       if (hosted.size === 0) this.#successor = null;
-    } else if (present.epoch > replicaDirectories.formerEpoch && (this.#wasRegistered || !this.#mayBeFormer(present)))
+    } else if (present.epoch > replicaDirectories.formerEpoch && (this.#wasRegistered || !this.#mayBeFormer(present))) {
       this.#successor = present;
+    }
   }
 
   /** Returns why the node must end, or null. A broker without partitions has nothing to hide. */

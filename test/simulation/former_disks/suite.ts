@@ -33,6 +33,8 @@ interface Options extends SiteOptions {
 const CONTROLLER: readonly NodeRole[] = ['controller'];
 const BROKER: readonly NodeRole[] = ['broker'];
 const BOTH: readonly NodeRole[] = ['broker', 'controller'];
+/** Lets a broker that was away catch up from a snapshot. */
+const SHORT_METADATA_LOG = { metadataSnapshotBytes: 4000, metadataSegmentBytes: 6000, metadataRetentionBytes: 0 };
 /** Longer than it takes to replace a machine. */
 const FROZEN_MS = 45_000;
 
@@ -54,6 +56,8 @@ function drawOptions(random: SeededRandom): Options {
 }
 
 function operate(site: Site, { replaced }: Options): void {
+  for (const one of site.fleet.controllers)
+    one.file = { ...one.file, settings: { ...one.file.settings, ...SHORT_METADATA_LOG } };
   if (!settle(site)) return;
   writeToAll(site);
   // A broker without replicas has nothing to hide.
@@ -114,14 +118,14 @@ function replaceFrozen(site: Site, former: Machine): void {
     site.note('successor unregistered', successor.name);
     site.until(() => tools.unregister(successor.nodeId) === ErrorCode.NONE, 5000, 500);
   }
-  for (let changes = random.pick([0, 200]); changes > 0 && world.nowMs < thawsMs - 15_000; changes--)
+  for (let changes = random.pick([0, 200]); changes > 0 && world.nowMs < thawsMs - 15_000; changes--) {
     tools.changeSomething();
+  }
   if (world.nowMs >= thawsMs) return site.fail('I17 a replacement takes too long', successor.name);
   site.pass(thawsMs - world.nowMs);
   if (!site.until(() => former.refusal !== null, 10_000)) site.fail('I1 a replaced broker goes on', former.name);
   if (former.refusal?.includes('another one has registered') === true) site.note('successor missing from a snapshot');
-  // A start cannot tell the original of a copy from a restored backup.
-  if (!isCopy) expectRefusals(site, former);
+  expectRefusals(site, former);
 }
 
 /** Starts a node several times, and kills some of these starts at any moment. None may succeed. */
