@@ -31,7 +31,7 @@ export async function checkHealth(options: CheckOptions, environment: Environmen
       output.say(`${visibleText(reason)}\n`);
       return isOk ? 0 : 1;
     }
-    if (reason !== told) output.complain(`waiting: ${visibleText(reason)}\n`);
+    if (reason !== told) output.complain(`${reason.startsWith('waiting') ? '' : 'waiting: '}${visibleText(reason)}\n`);
     told = reason;
     await sleep(PAUSE_MS);
   }

@@ -132,7 +132,11 @@ function signAssertion(assertion: OwnAssertion, template: JsonObject, ports: OAu
       exp: iat + assertion.lifetimeSeconds,
       nbf: iat - assertion.backdatedSeconds,
     };
-    ports.oauth.sign(header, claims, { pem, passphrase: assertion.passphrase }, done);
+    ports.oauth.sign(header, claims, { pem, passphrase: assertion.passphrase }, (signed) => {
+      if (!(signed instanceof OAuthFailure)) return done(signed);
+      const advice = `${shownUrl(assertion.keyFile.url)} must contain a private key for ${assertion.algorithm}`;
+      done(new OAuthFailure(`${signed.why}; ${advice}`));
+    });
   });
 }
 

@@ -188,7 +188,12 @@ test('a client proves itself with an assertion that it signs, or finds in a file
     /^{"iss":"node","team":"a","iat":\d+,"exp":\d+,"nbf":\d+}$/,
   );
   const locked = { ...signing, 'sasl.oauthbearer.assertion.private.key.passphrase': 'wrong' };
-  assert.match(await (await logins(issuer, locked))(), /^client: the private key cannot sign/);
+  assert.match(
+    await (
+      await logins(issuer, locked)
+    )(),
+    /^client: the private key cannot sign.* must contain a private key for /,
+  );
 
   const bearer = {
     ...issuer.clientConfigs('node'),
