@@ -179,7 +179,7 @@ function openMetadata(
     missing =
       findUnknownBroker(ports, directories, isKnown, knowsTopic) ??
       // This comes first. `findRefusal` would advise giving up the successor, without saying that the logs here are outdated.
-      checkDisplaced(ports, directories.all, replicaDirectories.findDisplaced()) ??
+      checkDisplaced(ports, directories, replicaDirectories.findDisplaced()) ??
       replicaDirectories.findRefusal(foundLogs, metadata.member.isLeaderOlder()) ??
       findLoneFutureLog(ports, directories, localReplicas) ??
       describeLackOfSpace(config, metadata, localReplicas);

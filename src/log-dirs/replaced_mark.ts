@@ -22,7 +22,7 @@ export function findReplacedMark({ disk }: Pick<StoragePorts, 'disk'>, metadataP
   if (!disk.exists(path)) return null;
   return (
     'This broker was replaced by another process with its node.id, so the logs here may lack newer records. Keep this node ' +
-    `stopped. If the other process was a mistake, stop it, keep its disks, and delete ${path}.`
+    `stopped. If the other process was a mistake, stop it, keep its disks, and delete ${path}. The next start may then ask you to give up these disks.`
   );
 }
 

@@ -47,7 +47,8 @@ export function loginOf(config: MechanismConfig, tools: SaslTools): Login {
   };
 }
 
-const WITH_OWN_CONFIGS = 'compare the protocol, ssl.* and sasl.* of this listener on both nodes';
+const WITH_OWN_CONFIGS =
+  'compare the protocol, ssl.* and sasl.* of this listener on both nodes, and check the issuer if they log in with tokens';
 const WITH_SECURE =
   'check that both nodes have --secure, and the same millrace.cluster.secret or a certificate from it, and that ' +
   'their clocks agree';

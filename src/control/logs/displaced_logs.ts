@@ -4,7 +4,7 @@
  */
 import type { Uuid } from '../../base/uuid.ts';
 import { isMarkedRunning } from '../../log/clean_shutdown.ts';
-import type { LogDir } from '../../log-dirs/log_dirs.ts';
+import type { LogDir, LogDirs } from '../../log-dirs/log_dirs.ts';
 import type { Disk } from '../../port/disk.ts';
 import type { ControlPorts } from '../control_ports.ts';
 
@@ -22,7 +22,7 @@ export interface DisplacedLogs {
 /** Returns an error message if a former disk is back. Otherwise it only warns. Blocks. */
 export function checkDisplaced(
   { disk, log }: Pick<ControlPorts, 'disk' | 'log'>,
-  all: readonly LogDir[],
+  { all, note }: Pick<LogDirs, 'all' | 'note'>,
   displaced: DisplacedLogs | null,
 ): string | null {
   if (displaced === null) return null;
@@ -31,6 +31,13 @@ export function checkDisplaced(
   if (former === undefined) {
     log.warn(MOVED, { partitions });
     return null;
+  }
+  const confirmation = `set millrace.lost.directories=${missing.join(',')}.`;
+  if (missing.every((id) => note.lost.includes(id))) {
+    return (
+      `The metadata has ${partitions} in the directory with directory.id=${missing.join(' or ')}, which was given up earlier. ` +
+      `If you have restored the metadata, ${former.path} has the newer records. To go on with it, ${confirmation}`
+    );
   }
   const failed = all.find(({ id }) => missing.includes(id));
   const advice =
@@ -41,7 +48,7 @@ export function checkDisplaced(
   return (
     `Log directory ${former.path} is outdated, because this broker has run without it.${warning} The newer records of ${partitions} ` +
     `are in the directory with directory.id=${missing.join(' or ')}, ${advice} If you have moved the logs from there yourself, ` +
-    `have restored metadata from before that directory was replaced, or want to go on without the newer records, set millrace.lost.directories=${missing.join(',')}.`
+    `have restored metadata from before that directory was replaced, or want to go on without the newer records, ${confirmation}`
   );
 }
 

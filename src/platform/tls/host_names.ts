@@ -5,7 +5,7 @@ import type { TlsSettings } from '../../port/tls.ts';
 import { lateTls } from '../late_modules.ts';
 import { hostNamesOf } from './peers.ts';
 import { readKeys } from './stores.ts';
-import { commonNamesOf } from './subject.ts';
+import { commonNamesOf, subjectOf } from './subject.ts';
 
 /**
  * Returns whether a certificate is for a host. Node refuses two kinds of names that Java accepts, and that containers have:
@@ -68,7 +68,7 @@ export function warnOfUnnamedHost(
   log.warn('a certificate lacks the host that its listener advertises, so clients that check host names refuse it', {
     listener,
     host,
-    certificateFor: unfit.subjectAltName ?? unfit.subject,
+    certificateFor: unfit.subjectAltName ?? subjectOf(unfit.raw),
     advice: 'correct advertised.listeners, or add the host to the subjectAltName of the certificate',
   });
 }

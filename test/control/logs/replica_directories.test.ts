@@ -256,7 +256,7 @@ test('after a restore of the metadata, its epochs prove nothing about a disk', (
   machine.stop();
   machine.configure(2);
   restore(disk, new Map([...[...copyOf(disk)].filter((file) => !isMetadata(file)), ...backup]));
-  assert.match(machine.start()!, /is outdated.* have restored metadata from before/);
+  assert.match(machine.start()!, /was given up earlier.* \/other has the newer records/);
   mount();
   assert.equal(machine.start(), null);
   assert.ok(machine.node.log.has('warn', 'was given up as lost, and is in use again'));
