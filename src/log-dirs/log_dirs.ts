@@ -23,7 +23,7 @@ import {
 import { completeReplacement } from './metadata_replacement.ts';
 import { clusterIdInImage, findMemberWithoutSeeds, findMisplacedNode } from './misplaced_node.ts';
 import { writeMetaProperties } from './meta_properties.ts';
-import { findReplacedMark } from './replaced_mark.ts';
+import { findSupersededMark } from './superseded_mark.ts';
 import type { StoragePorts } from './storage_ports.ts';
 
 /** The state of a log directory at the start. */
@@ -92,7 +92,7 @@ export function openLogDirs(ports: StoragePorts, config: NodeConfig): LogDirs | 
   if (interrupted !== null) return metadataUnusable(metadataDirectory, reasonOf(ports, interrupted));
   const inspected = inspectDirectories(ports, directoriesOf(config));
   if (typeof inspected === 'string') return inspected;
-  const problem = findProblem(ports, inspected, config) ?? findReplacedMark(ports, metadataDirectory);
+  const problem = findProblem(ports, inspected, config) ?? findSupersededMark(ports, metadataDirectory);
   if (problem !== null) return problem;
   const metadata = inspected[0]!;
   const note = readDirectoryNote(ports, metadata.path);

@@ -7,6 +7,7 @@ import { DiskError, type Disk } from '../../src/port/disk.ts';
 import { readSnapshotFile } from '../../src/metadata/snapshot_reader.ts';
 import type { ControlType } from '../../src/protocol/record_batch_writer.ts';
 import { openLogDirs, type LogDirs } from '../../src/log-dirs/log_dirs.ts';
+import { markSuperseded } from '../../src/log-dirs/superseded_mark.ts';
 import { zeroCheckpointPath } from '../../src/log-dirs/first_records.ts';
 import { simKernels } from '../simulation/ports/sim_kernels.ts';
 import { firstRecords, metaProperties, nodeWith, putFile, storageMachine, type StorageMachine } from './machine.ts';
@@ -387,4 +388,18 @@ test("the container image formats empty directories as Kafka's does", () => {
   match(openIn(machine, voters, { CLUSTER_ID: 'other' }), /but CLUSTER_ID is other/);
   const servers = 'controller.quorum.bootstrap.servers=a:9093,b:9093';
   match(openIn(storageMachine(), servers, { CLUSTER_ID: CLUSTER }), /^The log directories are empty.*--standalone$/);
+});
+
+test('a broker that was replaced does not start, even if its disk took no bytes then', () => {
+  const machine = storageMachine();
+  opened(machine, '/a');
+  machine.storage.faults.arm({
+    operations: ['write'],
+    path: '/a/millrace-superseded',
+    effect: { kind: 'error', code: 'ENOSPC' },
+  });
+  markSuperseded(machine, '/a');
+  match(rejection(machine, '/a'), /^This broker was replaced .* delete \/a\/millrace-superseded\./);
+  equal(machine.disk.unlink('/a/millrace-superseded'), null);
+  opened(machine, '/a');
 });

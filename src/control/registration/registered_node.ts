@@ -1,6 +1,6 @@
 import type { ThreadCalls } from '../../calls/thread_calls.ts';
 import type { NodeConfig } from '../../config/node_config.ts';
-import { markReplaced } from '../../log-dirs/replaced_mark.ts';
+import { markSuperseded } from '../../log-dirs/superseded_mark.ts';
 import { ListenerPorts } from '../../shard/shard_boot.ts';
 import type { ControlPorts } from '../control_ports.ts';
 import type { Foundation } from '../foundation.ts';
@@ -50,7 +50,7 @@ export function buildRegisteredNode(options: RegisteredNodeOptions): RegisteredN
     isDecommissioning: options.isDecommissioning,
     unfenced: options.unfenced,
     replaced(why) {
-      markReplaced(ports, foundation.directories.metadata.path, why);
+      markSuperseded(ports, foundation.directories.metadata.path);
       options.failed(why);
     },
     failed: options.failed,

@@ -20,7 +20,7 @@ interface SuccessorWatchOptions {
  */
 export class SuccessorWatch {
   readonly #options: SuccessorWatchOptions;
-  /** A later process with this node's id, on other disks. */
+  /** A later process with this node's id, on other disks or on a copy of these. */
   #successor: BrokerImage | null = null;
   #wasRegistered = false;
 
@@ -56,7 +56,7 @@ export class SuccessorWatch {
     );
   }
 
-  /** Whether a registration in front of this process's own can be a late one of the former process. */
+  /** Whether a registration that is older than this process's own can be a late one of the former process. */
   #mayBeFormer({ logDirectories, isFenced }: BrokerImage): boolean {
     const { config, directories } = this.#options;
     const hasAny = (ids: readonly Uuid[]): boolean => logDirectories.some((id) => ids.includes(id));

@@ -2,22 +2,19 @@
  * A file that keeps a broker down once it has read of its successor. A supervisor would restart it at once, and a start
  * cannot tell a successor on a copy of the disks from a backup that was restored.
  */
-import { replaceFile } from '../log/atomic_file.ts';
+import { DiskError } from '../port/disk.ts';
 import type { StoragePorts } from './storage_ports.ts';
 
-/** Blocks. */
-export function markReplaced(
-  { disk, kernels, log }: Pick<StoragePorts, 'disk' | 'kernels' | 'log'>,
-  metadataPath: string,
-  why: string,
-): void {
-  const failure = replaceFile(disk, pathIn(metadataPath), kernels.encodeText(`${why}\n`));
-  if (failure !== null)
-    log.warn('cannot write a file; keep this node from being restarted', { why: failure.toString() });
+/** The file is empty, so that it fits on a full disk. Blocks. */
+export function markSuperseded({ disk, log }: Pick<StoragePorts, 'disk' | 'log'>, metadataPath: string): void {
+  const file = disk.open(pathIn(metadataPath), 'write');
+  if (!(file instanceof DiskError)) file.close();
+  const why = (file instanceof DiskError ? file : disk.syncDirectory(metadataPath))?.toString();
+  if (why !== undefined) log.warn('cannot create a file; keep this node from being restarted', { why });
 }
 
 /** Returns why the node must not start, or null. Blocks. */
-export function findReplacedMark({ disk }: Pick<StoragePorts, 'disk'>, metadataPath: string): string | null {
+export function findSupersededMark({ disk }: Pick<StoragePorts, 'disk'>, metadataPath: string): string | null {
   const path = pathIn(metadataPath);
   if (!disk.exists(path)) return null;
   return (
@@ -27,5 +24,5 @@ export function findReplacedMark({ disk }: Pick<StoragePorts, 'disk'>, metadataP
 }
 
 function pathIn(metadataPath: string): string {
-  return `${metadataPath}/millrace-replaced`;
+  return `${metadataPath}/millrace-superseded`;
 }
