@@ -278,8 +278,8 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} will soon refuse new {{ $labels.kind }}.'
           description: >-
-            Look for a client that makes up a new id at each start. Otherwise raise millrace.groups.bytes.max or
-            millrace.transactions.bytes.max.
+            Look for a client that makes up a new id at each start. Otherwise raise millrace.groups.bytes.max,
+            millrace.transactions.bytes.max or millrace.shares.bytes.max.
 
       - alert: MillraceOpenFiles
         expr: process_open_fds{job="millrace"} / process_max_fds{job="millrace"} > 0.85

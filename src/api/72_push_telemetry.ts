@@ -17,7 +17,7 @@ import { dueAfter, type ClientInstance } from './telemetry/client_telemetry.ts';
  * PushTelemetry (72), versions 0 to 0: KIP-714.
  *
  * Runs on the receiving shard, which unpacks the metrics and sends them to the HTTP thread. Never waits, so the client
- * does not learn whether they could be read there. Metrics for which no subscription asks are discarded.
+ * does not learn whether they could be read there. The push of a client that no subscription matches is discarded.
  *
  *     served by  this shard alone
  *     bound      telemetry.max.bytes, packed and unpacked

@@ -91,7 +91,9 @@ export function parsePrincipalRules(text: string): readonly PrincipalRule[] | In
     const rest = text.slice(next.lastIndex);
     const match = next.exec(text);
     if (match === null) {
-      return new InvalidValue(`must be a list of DEFAULT and RULE:pattern/replacement/[LU], but contains '${rest}'`);
+      return new InvalidValue(
+        `must be a list of DEFAULT and RULE:pattern/replacement/[LU], but contains '${rest}'; write \\/ for a slash within a rule`,
+      );
     }
     const [, pattern, replacement, letters] = match;
     const rule =

@@ -9,12 +9,12 @@ import type { Output } from './output.ts';
  * command would go to another cluster. It works on the finished text, because `src/admin` and the brokers give advice too,
  * and know no options. JSON stays as it is.
  *
- * @param streams 'stderr' if standard output lists names or values of users, which could read like a command
+ * @param advisesOn 'stderr' if standard output lists names or values of users, which could read like a command
  */
 export function withConnectionInAdvice(
   output: Output,
   client: () => ClientOptions,
-  streams: 'both' | 'stderr',
+  advisesOn: 'both' | 'stderr',
 ): Output {
   const completed = (text: string): string =>
     text.replace(SUGGESTED, (whole, command: string, flag = '', servers?: string) => {
@@ -26,7 +26,7 @@ export function withConnectionInAdvice(
       return `${command} ${visibleText(shellWords(words))}${rest}`;
     });
   return {
-    say: (text) => output.say(streams === 'stderr' || client().output === 'json' ? text : completed(text)),
+    say: (text) => output.say(advisesOn === 'stderr' || client().output === 'json' ? text : completed(text)),
     complain: (text) => output.complain(completed(text)),
     get failure() {
       return output.failure ?? null;
