@@ -93,7 +93,10 @@ export class Members<Member extends AssignedMember, Group extends AssignedGroup<
     if (memberEpoch !== MemberEpoch.joining) {
       const failure = checkMember(group, claim) ?? checkEpoch(group, claim, reported);
       if (failure !== null || reported !== null) return failure;
-      return this.confirmations.mustAsk(group.currentOf(memberId).assigned) ? REPORT_NEEDED : null;
+      const { assigned, epoch } = group.currentOf(memberId);
+      const isBehind = epoch < group.targetMetadata.assignmentEpoch;
+      const mustAsk = this.confirmations.mustAsk(assigned) || (isBehind && this.confirmations.mustAskAgain(assigned));
+      return mustAsk ? REPORT_NEEDED : null;
     }
     const formerId = (instanceId === null ? undefined : group.idOfInstance(instanceId)) ?? memberId;
     const isKnown = group.members.get(memberId) !== undefined;
@@ -152,12 +155,15 @@ export class Members<Member extends AssignedMember, Group extends AssignedGroup<
     isJoining: boolean,
     hasNewSubscription = false,
   ): Rejection | null {
-    const before = isJoining ? UNASSIGNED : group.currentOf(memberId);
+    const former = group.currentOf(memberId);
+    const before = isJoining ? UNASSIGNED : former;
     const unconfirmed = this.confirmations.heard(before.assigned, reported);
     this.confirmations.heard(before.revoked, reported);
     const failure = this.#move(group, memberId, reported, unconfirmed, hasNewSubscription);
     const now = group.currentOf(memberId);
     this.confirmations.moved(before, now);
+    // A streams group asks for the tasks itself.
+    if (isJoining && former.assigned.size > 0 && group.type === 'consumer') this.confirmations.rejoined(now.assigned);
     // franz-go can list a recreated topic before it gets it. It then sees no change, and sends no other report.
     this.confirmations.heard(now.assigned, reported);
     return failure;

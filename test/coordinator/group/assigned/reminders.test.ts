@@ -49,3 +49,25 @@ test('a member that has listed a partition long before it gains it is asked for 
   groups.pass(2000);
   equal(a.send().answer!.errorMessage, null);
 });
+
+test('a late copy of a join does not hold up the next rebalance', () => {
+  const groups = new ConsumerMachine().configure({ heartbeatIntervalMs: 1000 });
+  const a = groups.start('a');
+  groups.settle();
+  a.send({ memberEpoch: 0, rebalanceTimeoutMs: 300_000, subscribedTopicNames: a.topics, topicPartitions: [] });
+  const b = groups.start('b');
+  // Unlike `beat`, this client reports no assignment that it has already.
+  const hear = (fields = {}): void => {
+    const response = a.send(fields).answer!;
+    if (response.errorMessage === REPORT_NEEDED.errorMessage) return hear({ topicPartitions: a.owned });
+    const before = a.partitions.length;
+    a.follow(response);
+    if (a.partitions.length !== before) hear({ topicPartitions: a.owned });
+  };
+  for (let round = 0; round < 5; round++) {
+    groups.pass(1000);
+    hear();
+    b.beat();
+  }
+  deepEqual([a.partitions.length, b.partitions.length], [2, 2]);
+});
