@@ -1,7 +1,8 @@
 import { visibleText } from '../../base/visible_text.ts';
 import { repeated } from '../common/argument_parsers.ts';
 import { addClientOptions, type ParsedClientOptions } from '../common/client_arguments.ts';
-import { clusterOptionsOf, withSettings } from '../common/cluster_command.ts';
+import type { ClientSettings } from '../common/client_settings.ts';
+import { clusterOptionsOf, withSettings, type Report, type Session } from '../common/cluster_command.ts';
 import type { Commands } from '../common/entry.ts';
 import { hasFailed, type Check } from './check.ts';
 import { examine, OWN_GROUP, type Interests } from './cluster_checks.ts';
@@ -23,24 +24,20 @@ export const commands: Commands = {
     addClientOptions(command)
       .addHelpText('after', HELP)
       .action((options: ParsedClientOptions & Interests) =>
-        withSettings(
-          options,
-          context,
-          async (settings, { isJson, output }) => {
-            const checks: Check[] = [];
-            for await (const check of examine(clusterOptionsOf(settings), options)) {
-              checks.push(check);
-              if (!isJson)
-                output.say(`${check.status.padEnd(9)}${check.step.padEnd(13)}${visibleText(check.finding)}\n`);
-            }
-            const firstFailure = checks.find(hasFailed) ?? null;
-            return { text: verdictOf(firstFailure), facts: { checks, firstFailure }, exitCode: firstFailure ? 1 : 0 };
-          },
-          'both',
-        ),
+        withSettings(options, context, (settings, session) => runChecks(settings, session, options), 'both'),
       );
   },
 };
+
+async function runChecks(settings: ClientSettings, { isJson, output }: Session, interests: Interests): Promise<Report> {
+  const checks: Check[] = [];
+  for await (const check of examine(clusterOptionsOf(settings), interests)) {
+    checks.push(check);
+    if (!isJson) output.say(`${check.status.padEnd(9)}${check.step.padEnd(13)}${visibleText(check.finding)}\n`);
+  }
+  const firstFailure = checks.find(hasFailed) ?? null;
+  return { text: verdictOf(firstFailure), facts: { checks, firstFailure }, exitCode: firstFailure ? 1 : 0 };
+}
 
 function verdictOf(failure: Check | null): string {
   if (failure === null) return '\nNo step has failed.\n';

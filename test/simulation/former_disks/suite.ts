@@ -56,8 +56,9 @@ function drawOptions(random: SeededRandom): Options {
 }
 
 function operate(site: Site, { replaced }: Options): void {
-  for (const one of site.fleet.controllers)
+  for (const one of site.fleet.controllers) {
     one.file = { ...one.file, settings: { ...one.file.settings, ...SHORT_METADATA_LOG } };
+  }
   if (!settle(site)) return;
   writeToAll(site);
   // A broker without replicas has nothing to hide.
