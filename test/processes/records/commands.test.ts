@@ -427,7 +427,7 @@ describe('consume in a group', { timeout: hangLimitMs }, () => {
       { name: 'overshot', partitions: [{ partitionIndex: 0, committedOffset: 9, committedMetadata: '' }] },
     ];
     await askPatiently(client)(api, 7, { groupId: 'far', memberId: '', topics });
-    const advice = /run: millrace (group reset far .*)/.exec(await run('consume overshot -g far -e').failure());
+    const advice = /run: millrace (group reset -b \S+ far .*)/.exec(await run('consume overshot -g far -e').failure());
     ok(advice);
     await new CommandRunner(server()).expect(`${advice[1]} -y`);
     equal(await consume('overshot -g far -e'), 'only\n');
