@@ -19,7 +19,7 @@ export function findSupersededMark({ disk }: Pick<StoragePorts, 'disk'>, metadat
   if (!disk.exists(path)) return null;
   return (
     'This broker was replaced by another process with its node.id, so the logs here may lack newer records. Keep this node ' +
-    `stopped. If the other process was a mistake, stop it, keep its disks, and delete ${path}. The next start may then ask you to give up these disks.`
+    `stopped. If the other process was a mistake, stop it, keep its disks, and delete ${path}. The next start may then ask you to give up the other disks.`
   );
 }
 
