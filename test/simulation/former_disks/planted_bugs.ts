@@ -6,7 +6,7 @@ const bug = bugIn('former-disks');
 
 /** Mistakes that let the logs of a replaced disk be served again. */
 export const formerDiskBugs: readonly PlantedBug[] = [
-  bug('former-disk-starts', 1, 'a start takes the logs of a former disk for moved ones', /I1 a former disk/, () =>
+  bug('former-disk-starts', 2, 'a start takes the logs of a former disk for moved ones', /I1 a former disk/, () =>
     replaceMethod(ReplicaDirectories.prototype, 'findDisplaced', () => () => null),
   ),
   bug('successor-ignored', 1, 'a broker that was frozen ignores its successor', /I1 a replaced broker/, () =>

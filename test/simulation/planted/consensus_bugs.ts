@@ -74,7 +74,7 @@ export const consensusBugs: readonly PlantedBug[] = [
   ),
   consensusBug(
     'old-epoch-committed-by-count',
-    9,
+    116,
     'copies of records of older epochs are counted',
     /I1 |I11 a leader/,
     () =>
@@ -103,7 +103,7 @@ export const consensusBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  consensusBug('sync-reported-early', 1, 'followers acknowledge records before they are synced', /I1 |I11/, () =>
+  consensusBug('sync-reported-early', 3, 'followers acknowledge records before they are synced', /I1 |I11/, () =>
     replaceMethod(MemoryLog.prototype, 'beginSync', () => () => () => {}),
   ),
   consensusBug('divergence-not-cut', 0, 'a leader does not compare the epochs of the logs', /I3|I1 |I11/, () =>
@@ -143,7 +143,7 @@ export const consensusBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  consensusBug('pre-vote-ignored', 13, 'a replica that was cut off begins a new epoch when it is back', /I17/, () =>
+  consensusBug('pre-vote-ignored', 9, 'a replica that was cut off begins a new epoch when it is back', /I17/, () =>
     replaceMethod(
       Roles.prototype,
       'becomeProspective',
@@ -153,10 +153,10 @@ export const consensusBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  consensusBug('check-quorum-missing', 7, 'a leader does not notice that no majority follows it', /I5/, () =>
+  consensusBug('check-quorum-missing', 75, 'a leader does not notice that no majority follows it', /I5/, () =>
     replaceMethod(FollowerProgress.prototype, 'majorityHeardMs', () => () => Infinity),
   ),
-  consensusBug('lost-pre-vote-forgotten', 8, 'a replica whose pre-vote has failed waits for ever', /I17/, () =>
+  consensusBug('lost-pre-vote-forgotten', 94, 'a replica whose pre-vote has failed waits for ever', /I17/, () =>
     replaceMethod(Roles.prototype, 'giveUpElection', () => () => {}),
   ),
 ];

@@ -37,7 +37,7 @@ export const membershipBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  membershipBug('dead-voters-count', 24, 'a leader takes all voters for alive', /living majority|new voter/, () =>
+  membershipBug('dead-voters-count', 32, 'a leader takes all voters for alive', /living majority|new voter/, () =>
     replaceMethod(
       VoterSelection.prototype,
       'next',

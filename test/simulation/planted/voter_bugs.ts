@@ -27,7 +27,7 @@ export const voterBugs: readonly PlantedBug[] = [
   voterBug('voter-removed-from-majority', 81, 'a removal leaves no majority that answers', /I17|I18/, () =>
     replaceMethod(Leader.prototype, 'hasMajority', () => () => true),
   ),
-  voterBug('removed-leader-stays', 64, 'a removed leader goes on', /I11/, () =>
+  voterBug('removed-leader-stays', 5, 'a removed leader goes on', /I11/, () =>
     replaceGetter(Leader.prototype, 'isRemoved', () => () => false),
   ),
   voterBug('removed-voter-gives-up', 430, 'a leader that has removed itself is never elected again', /I17/, () =>
@@ -40,7 +40,7 @@ export const voterBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  voterBug('snapshot-without-voters', 8, 'a snapshot does not contain the voters', /I11/, () =>
+  voterBug('snapshot-without-voters', 101, 'a snapshot does not contain the voters', /I11/, () =>
     replaceMethod(MemoryLog.prototype, 'quorumBelow', () => () => 0),
   ),
 ];
