@@ -7,6 +7,8 @@ export interface RetentionRules {
   readonly retentionMs: number;
   /** `retention.bytes`: the oldest segments expire while the log has at least this size without them. */
   readonly retentionBytes: number;
+  /** Only the records in front of this offset expire by `retention.ms`. The default is all of them. */
+  readonly agedEndOffset?: number;
 }
 
 /** The oldest segments of a log, which have expired. */
@@ -35,7 +37,7 @@ export interface ExpiringLog {
  */
 export function findExpired(log: ExpiringLog, rules: RetentionRules, nowMs: number): ExpiredSegments {
   const { segments } = log;
-  const most = countBelowWatermark(log);
+  const most = countBelow(log, log.highWatermark);
   let count = 0;
   let bytes = 0;
   if (rules.retentionBytes >= 0) {
@@ -48,7 +50,8 @@ export function findExpired(log: ExpiringLog, rules: RetentionRules, nowMs: numb
   }
   const countBySize = count;
   if (rules.retentionMs >= 0) {
-    while (count < most && nowMs - newestMs(segments[count]!, log.modifiedMs) > rules.retentionMs) {
+    const mostAged = Math.min(most, countBelow(log, rules.agedEndOffset ?? Infinity));
+    while (count < mostAged && nowMs - newestMs(segments[count]!, log.modifiedMs) > rules.retentionMs) {
       bytes += segments[count++]!.bytes;
     }
   }
@@ -56,12 +59,12 @@ export function findExpired(log: ExpiringLog, rules: RetentionRules, nowMs: numb
   return { count, bytes, reason: reasons.join(' and ') };
 }
 
-/** Returns the number of segments that may expire. */
-function countBelowWatermark({ segments, endOffset, highWatermark }: ExpiringLog): number {
+/** Returns the number of segments that end at or before `offset`, without an empty active segment. */
+function countBelow({ segments, endOffset }: ExpiringLog, offset: number): number {
   const last = segments.length - 1;
   let count = 0;
-  while (count < last && segments[count + 1]!.baseOffset <= highWatermark) count++;
-  return count === last && segments[last]!.bytes > 0 && endOffset <= highWatermark ? segments.length : count;
+  while (count < last && segments[count + 1]!.baseOffset <= offset) count++;
+  return count === last && segments[last]!.bytes > 0 && endOffset <= offset ? segments.length : count;
 }
 
 /**

@@ -91,7 +91,10 @@ export class LogRetention {
     if (log.isStartRising) return false;
     const { retentionMs, retentionBytes } = replica.topicConfig;
     const highWatermark = replica.leader?.highWatermark ?? replica.row.highWatermark;
-    const expired = log.findExpired({ retentionMs, retentionBytes }, highWatermark);
+    // A follower lets its leader judge the age of records. If its own clock were ahead, it would remove them unnoticed,
+    // and the other replicas would do the same once it leads.
+    const agedEndOffset = replica.leader !== null || this.#host.needsSpace(replica) ? Infinity : log.logStartOffset;
+    const expired = log.findExpired({ retentionMs, retentionBytes, agedEndOffset }, highWatermark);
     if (expired.count === 0) return false;
     if (!this.#host.mayRemoveRecords(replica)) {
       replica.retentionTrouble = CONFIGS_IN_DOUBT;

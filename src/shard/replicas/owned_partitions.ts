@@ -89,6 +89,7 @@ export class OwnedPartitions {
       all: () => this.all(),
       isOurs: (replica) => this.#isOurs(replica),
       mayRemoveRecords: (replica) => this.#mayRemoveRecords(replica),
+      needsSpace: (replica) => this.#needsSpace(replica),
       openLogs: (replicas) => this.#open(replicas),
       fail: (replica, failure) => this.#fail(replica, failure),
     });
@@ -121,11 +122,16 @@ export class OwnedPartitions {
     );
   }
 
-  #mayRemoveRecords({ identity: { logDirectory } }: Replica): boolean {
-    const { isMetadataFresh, memory } = this.#options;
+  #mayRemoveRecords(replica: Replica): boolean {
     // A disk that is nearly full cannot wait. The controllers may need its space to elect a leader.
-    const isThrottled = memory.diskThrottles.bytesPerMs(logDirectory) > 0;
-    return isThrottled || memory.logDirectories.state(logDirectory) !== logDirectoryState.online || isMetadataFresh();
+    return this.#needsSpace(replica) || this.#options.isMetadataFresh();
+  }
+
+  #needsSpace({ identity: { logDirectory } }: Replica): boolean {
+    const { diskThrottles, logDirectories } = this.#options.memory;
+    return (
+      diskThrottles.bytesPerMs(logDirectory) > 0 || logDirectories.state(logDirectory) !== logDirectoryState.online
+    );
   }
 
   get size(): number {

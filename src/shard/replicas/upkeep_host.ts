@@ -9,6 +9,8 @@ export interface UpkeepHost {
   isOurs(replica: Replica): boolean;
   /** Returns false while retention and compaction must wait, because the replica's configs may be outdated. */
   mayRemoveRecords(replica: Replica): boolean;
+  /** Returns whether the replica's disk is nearly full, or out of service. */
+  needsSpace(replica: Replica): boolean;
   /** Opens the logs of these replicas. */
   openLogs(replicas: readonly Replica[]): void;
   /** Takes a replica offline because its log has failed. */

@@ -269,7 +269,14 @@ test('the first check begins after log.initial.task.delay.ms, however short the 
     checks++;
     return [].values();
   };
-  const host = { all, isOurs: () => true, mayRemoveRecords: () => true, openLogs: ignore, fail: ignore };
+  const host = {
+    all,
+    isOurs: () => true,
+    mayRemoveRecords: () => true,
+    needsSpace: () => false,
+    openLogs: ignore,
+    fail: ignore,
+  };
   const retention = new LogRetention({ initialTaskDelayMs: 30_000, retentionCheckIntervalMs: 50 }, clock, log, host);
   assert.equal(retention.nextTickMs, 30_005);
   retention.tick(30_004);

@@ -12,6 +12,7 @@ function refusingFollower() {
     all: () => [replica].values(),
     isOurs: () => true,
     mayRemoveRecords: () => false,
+    needsSpace: () => false,
     openLogs: () => assert.fail(),
     fail: (_, failure) => assert.fail(failure.toString()),
   });

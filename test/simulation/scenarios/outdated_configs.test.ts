@@ -1,4 +1,4 @@
-/** I12: a broker removes no records by configs that were changed in its absence. */
+/** I12: a broker removes no records by configs that were changed in its absence, and no follower by a wrong clock. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
@@ -15,11 +15,11 @@ const ABSENCE_MS = 25_000;
 const VALUES = ['a', 'b', 'c'];
 const POLICIES = { 'retention.ms': 'delete', 'min.compaction.lag.ms': 'compact' };
 
-/** Returns a cluster whose broker 3 leads three values of one key, which the config keeps for `KEPT_MS`. */
-function filled(name: keyof typeof POLICIES): TransactionScenario {
+/** Returns a cluster whose broker 3 leads three values of one key, which the config keeps for `keptMs`. */
+function filled(name: keyof typeof POLICIES, keptMs = KEPT_MS): TransactionScenario {
   const scenario = new TransactionScenario({
     replicas: [[3, 4]],
-    configs: { 'cleanup.policy': POLICIES[name], 'segment.ms': '100', [name]: `${KEPT_MS}` },
+    configs: { 'cleanup.policy': POLICIES[name], 'segment.ms': '100', [name]: `${keptMs}` },
     lines: ['log.initial.task.delay.ms=0', 'log.retention.check.interval.ms=1000'],
   });
   for (const value of VALUES) {
@@ -33,8 +33,8 @@ function cutOff(scenario: TransactionScenario): void {
   scenario.internet.partition([scenario.node(3).host], [scenario.node(1).host]);
 }
 
-function storedValues(scenario: TransactionScenario): unknown[] {
-  return scenario.stored(scenario.node(3), TOPIC).flatMap(({ records }) => records.map(({ value }) => value));
+function storedValues(scenario: TransactionScenario, nodeId = 3): unknown[] {
+  return scenario.stored(scenario.node(nodeId), TOPIC).flatMap(({ records }) => records.map(({ value }) => value));
 }
 
 function timesLogged(scenario: TransactionScenario, beginning: string): number {
@@ -76,4 +76,19 @@ test('a broker says that retention waits, and goes on when its disk is nearly fu
   assert.equal(timesLogged(scenario, 'expired segments stay'), 1);
   t.mock.method(DiskThrottles.prototype, 'bytesPerMs', () => 1000);
   scenario.poll('the records are removed', () => storedValues(scenario).length === 0);
+});
+
+test('a follower whose clock is ahead keeps its records, unless its disk is nearly full', (t) => {
+  using scenario = filled('retention.ms', 100 * KEPT_MS);
+  scenario.node(4).wall.jump(1000 * KEPT_MS);
+  scenario.world.runFor(ABSENCE_MS);
+  assert.deepEqual(storedValues(scenario, 4), VALUES);
+  t.mock.method(DiskThrottles.prototype, 'bytesPerMs', () => 1000);
+  scenario.poll('the records are removed', () => storedValues(scenario, 4).length === 0);
+});
+
+test('a follower removes all records that have expired on its leader', () => {
+  using scenario = filled('retention.ms');
+  scenario.poll('the records are removed', () => storedValues(scenario, 4).length === 0);
+  assert.deepEqual(storedValues(scenario), []);
 });

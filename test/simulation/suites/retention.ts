@@ -186,6 +186,7 @@ class Life extends ProcessLife implements LeaderHost, AppendSink {
     const times = { initialTaskDelayMs: 0, retentionCheckIntervalMs: 0 };
     this.#retention = new LogRetention(times, this.clock, new SimLog(this.world, 'shard'), {
       mayRemoveRecords: () => true,
+      needsSpace: () => false,
       all: () => [this.#replica].values(),
       isOurs: () => true,
       openLogs: () => {},
