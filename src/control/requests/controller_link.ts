@@ -25,7 +25,7 @@ import { ALL_RIGHTS, Rights } from '../../security/authorizer/rights.ts';
 import { Session } from '../../security/session.ts';
 import type { ClusterMetadata } from '../cluster_metadata.ts';
 import type { ControlPorts } from '../control_ports.ts';
-import { ForwardedRequests, type Attempt, type MakeAttempt } from './forwarded_requests.ts';
+import { ForwardedRequests, type Attempt, type MakeAttempt, type Order } from './forwarded_requests.ts';
 import { HeldRequests } from './held_requests.ts';
 import {
   isAtWrongController,
@@ -194,7 +194,7 @@ export class ControllerLink {
       const answer = answerOf(kind, call);
       const caller = { client: call.client, apiVersion: call.apiVersion, rights, isLarge, isSuspect };
       const route = (rest: typeof body, answerRest: typeof answer): void =>
-        this.#route(call, caller, ORDERED_APIS.has(kind.request.apiKey!), answerRest, (attempted, isOverdue) =>
+        this.#route(call, caller, orderOf(kind.request.apiKey!, isLarge), answerRest, (attempted, isOverdue) =>
           this.#attempt(kind, rest, execute, call, { ...caller, isOverdue }, attempted),
         );
       if (gate === undefined) route(body, answer);
@@ -212,13 +212,13 @@ export class ControllerLink {
   #route<Response>(
     call: ReceivedCall,
     { isSuspect = false }: Caller,
-    keepsOrder: boolean,
+    order: Order,
     answer: (response: Response) => void,
     attempt: MakeAttempt<Response>,
   ): void {
     const refused = (refusal: Refusal): void => refuse(call, refusal);
     if (call.forwarding === 'repeatedly' && !isSuspect) {
-      return this.#forwarded[keepsOrder ? 'runInTurn' : 'run'](attempt, answer, () => call.fail(), refused);
+      return this.#forwarded.run({ order, attempt, answer, fail: () => call.fail(), refused });
     }
     attempt(({ response, refusal }) => {
       if (refusal !== undefined) refused(refusal);
@@ -346,13 +346,15 @@ export class ControllerLink {
   }
 
   /**
-   * The former leader may be unreachable. The new one must hear of this broker soon, so nothing waits for the response
-   * to an earlier heartbeat. Clients do wait, because only the former leader knows what has become of their requests.
+   * The former leader may be unreachable, so nothing waits for its responses. The new one must hear of this broker soon,
+   * and a client's request must not hold up those that wait for their turn.
    */
   #followLeader(): void {
     const { leaderId } = this.#metadata.leadership;
     if (leaderId < 0 || leaderId === this.#leaderId) return;
-    this.#forNode.abandon(this.#leaderId, 'another node leads the cluster');
+    for (const peers of [this.#forNode, this.#forClients, this.#forLarge]) {
+      peers.abandon(this.#leaderId, 'another node leads the cluster');
+    }
     this.#leaderId = leaderId;
   }
 
@@ -362,6 +364,14 @@ export class ControllerLink {
   }
 }
 
+function orderOf(apiKey: number, isLarge: boolean): Order {
+  if (UNORDERED_APIS.has(apiKey)) return { waitsForTurn: false, givesWay: false };
+  // A reassignment can wait for seconds on the controller, and must not hold up its own cancellation.
+  if (apiKey === ApiKey.AlterPartitionReassignments) return { waitsForTurn: false, givesWay: true };
+  // A request that is too long for the controller fails in each attempt, and would keep its turn until the timeout.
+  return { waitsForTurn: true, givesWay: isLarge };
+}
+
 /** As long as clients wait for a response by default. */
 const REQUEST_TIMEOUT_MS = 30_000;
 /** After this time in the ring, for example while a disk blocks this thread, the client of a call may have given up. */
@@ -369,14 +379,9 @@ const LATE_MS = 2000;
 const SMALL_REQUEST_BYTES_MAX = 64 * 1024;
 /** Further reassignments wait behind others. */
 const MOVE_CONNECTIONS_MAX = 8;
-/** These decide who gets in, so a node passes them on one at a time, in the order of their arrival. */
-const ORDERED_APIS: ReadonlySet<number> = new Set([
-  ApiKey.CreateAcls,
-  ApiKey.DeleteAcls,
-  ApiKey.AlterUserScramCredentials,
-  ApiKey.CreateDelegationToken,
-  ApiKey.RenewDelegationToken,
-  ApiKey.ExpireDelegationToken,
-  ApiKey.AlterConfigs,
-  ApiKey.IncrementalAlterConfigs,
+/** No later request depends on these. */
+const UNORDERED_APIS: ReadonlySet<number> = new Set([
+  ApiKey.ListPartitionReassignments,
+  ApiKey.DescribeQuorum,
+  ApiKey.AllocateProducerIds,
 ]);

@@ -21,15 +21,35 @@ export type MakeAttempt<Response> = (
   isOverdue?: () => boolean,
 ) => void;
 
-interface ForwardedRequest<Response> {
+/**
+ * What keeps a request from undoing a later one. Otherwise the repetition of a grant could follow its revocation, and that
+ * of a deletion could hit a new topic with the same name. A request that changes nothing needs neither.
+ */
+export interface Order {
+  /** Whether it begins only when all earlier requests that wait for their turn have ended. */
+  readonly waitsForTurn: boolean;
+  /** Whether it is not repeated once a later change has arrived. */
+  readonly givesWay: boolean;
+}
+
+/** A request of a client. Exactly one of `answer`, `fail` and `refused` is called, once. */
+export interface ForwardedRequest<Response> {
+  readonly order: Order;
   readonly attempt: MakeAttempt<Response>;
-  readonly answer: (response: Response) => void;
-  readonly fail: () => void;
-  readonly refused: (refusal: Refusal) => void;
+  answer(response: Response): void;
+  /** The outcome is unknown. */
+  fail(): void;
+  /** Nothing has changed. */
+  refused(refusal: Refusal): void;
+}
+
+interface OpenRequest extends ForwardedRequest<unknown> {
   /** Whether its time is over. Sent now, it could undo a change that its client has made since. */
   readonly isOverdue: () => boolean;
   /** Whether an earlier attempt may have taken effect, or may still do so. */
   isInDoubt: boolean;
+  /** Number of changes that had arrived, with this one. */
+  readonly changeCount: number;
 }
 
 /**
@@ -44,59 +64,28 @@ export class ForwardedRequests {
   readonly #timeoutMs: number;
   /** Ends the requests that wait for their next attempt, with the timer of each. */
   readonly #waiting = new Map<Timer, () => void>();
-  /** Begins each request of `runInTurn`. The first is under way. */
-  readonly #line: (() => void)[] = [];
+  /** The requests that wait for their turn. The first has it. */
+  readonly #line: OpenRequest[] = [];
+  /** Ends the turn of a request that hangs. Null between two turns. */
   #endOfTurn: Timer | null = null;
+  #changeCount = 0;
   #isStopped = false;
 
-  /** @param timeoutMs time from its arrival after which a request is not repeated any more */
+  /** @param timeoutMs time from its arrival after which a request is not sent any more */
   constructor(clock: Clock, timeoutMs: number) {
     this.#clock = clock;
     this.#timeoutMs = timeoutMs;
   }
 
-  /** Makes the first attempt. Calls `answer`, `fail` or `refused`, once. After `refused`, nothing has changed. */
-  run<Response>(
-    attempt: MakeAttempt<Response>,
-    answer: (response: Response) => void,
-    fail: () => void,
-    refused: (refusal: Refusal) => void = fail,
-  ): void {
-    this.#try({ attempt, answer, fail, refused, isOverdue: this.#deadline(), isInDoubt: false });
-  }
-
-  /**
-   * Works like `run`, but begins only when all earlier requests of this method have ended. Otherwise the repetition of a grant
-   * could follow its revocation.
-   */
-  runInTurn<Response>(
-    attempt: MakeAttempt<Response>,
-    answer: (response: Response) => void,
-    fail: () => void,
-    refused: (refusal: Refusal) => void = fail,
-  ): void {
-    const isOverdue = this.#deadline();
-    const begin = (): void => {
-      const endTurn = this.#beginTurn();
-      const ending =
-        <Outcome>(end: (outcome: Outcome) => void) =>
-        (outcome: Outcome): void => {
-          endTurn();
-          end(outcome);
-        };
-      const request = {
-        attempt,
-        answer: ending(answer),
-        fail: ending<void>(fail),
-        refused: ending(refused),
-        isOverdue,
-        isInDoubt: false,
-      };
-      if (hasWaited && (this.#isStopped || isOverdue())) request.fail();
-      else this.#try(request);
-    };
-    const hasWaited = this.#line.push(begin) > 1;
-    if (!hasWaited) begin();
+  run<Response>(forwarded: ForwardedRequest<Response>): void {
+    const { waitsForTurn, givesWay } = forwarded.order;
+    if (waitsForTurn || givesWay) this.#changeCount++;
+    const request = { ...forwarded, isOverdue: this.#deadline(), isInDoubt: false, changeCount: this.#changeCount };
+    if (waitsForTurn) {
+      if (this.#line.push(request) > 1) return;
+      this.#beginTurn(request);
+    }
+    this.#try(request);
   }
 
   /** Ends the waiting requests, and repeats no others. */
@@ -118,48 +107,52 @@ export class ForwardedRequests {
     return () => this.#clock.monotonicMs() >= deadlineMs || this.#clock.wallMs() >= deadlineWallMs;
   }
 
-  /** Returns the function that lets the next request begin. A request that hangs loses its turn after the timeout. */
-  #beginTurn(): () => void {
-    const endTurn = (): void => {
-      if (this.#endOfTurn !== timer) return;
-      this.#endOfTurn = null;
-      timer.cancel();
-      if (this.#line.length === 1) return void this.#line.shift();
-      // Deferred, so that a long line of requests that end at once cannot overflow the stack.
-      this.#clock.defer(() => {
-        this.#line.shift();
-        this.#line[0]!();
-      });
-    };
-    const timer = this.#clock.schedule(this.#timeoutMs, endTurn);
-    this.#endOfTurn = timer;
-    return endTurn;
-  }
-
-  #try<Response>(request: ForwardedRequest<Response>): void {
-    request.attempt(({ response, hasArrived, refusal, isHopeless = false }) => {
-      const { answer, fail, isOverdue, isInDoubt } = request;
-      if (isHopeless) return fail();
-      if (refusal !== undefined) return isInDoubt ? fail() : request.refused(refusal);
-      if (response !== null && !hasError(response, isNotController)) {
-        if (isInDoubt && hasError(response, isAnyError)) fail();
-        else answer(response);
-        return;
-      }
-      request.isInDoubt ||= hasArrived;
-      const end = (): void => {
-        if (response === null || request.isInDoubt) fail();
-        else answer(response);
-      };
+  #try(request: OpenRequest): void {
+    request.attempt((outcome) => {
+      if (isFinal(outcome)) return this.#end(request, outcome);
+      request.isInDoubt ||= outcome.hasArrived;
+      const end = (): void => this.#end(request, outcome);
       if (this.#isStopped) return end();
       const timer = this.#clock.schedule(RETRY_MS, () => {
         this.#waiting.delete(timer);
-        if (isOverdue()) end();
+        const isOvertaken = request.order.givesWay && request.changeCount < this.#changeCount;
+        if (isOvertaken || request.isOverdue()) end();
         else this.#try(request);
       });
       this.#waiting.set(timer, end);
     }, request.isOverdue);
   }
+
+  #end(request: OpenRequest, { response, refusal }: Attempt<unknown>): void {
+    this.#endTurn(request);
+    if (refusal !== undefined && !request.isInDoubt) request.refused(refusal);
+    else if (response === null || (request.isInDoubt && hasError(response, isAnyError))) request.fail();
+    else request.answer(response);
+  }
+
+  /** A request that hangs loses its turn after the timeout. By then it is overdue, so it is not repeated. */
+  #beginTurn(request: OpenRequest): void {
+    this.#endOfTurn = this.#clock.schedule(this.#timeoutMs, () => this.#endTurn(request));
+  }
+
+  #endTurn(request: OpenRequest): void {
+    if (this.#line[0] !== request || this.#endOfTurn === null) return;
+    this.#endOfTurn.cancel();
+    this.#endOfTurn = null;
+    if (this.#line.length === 1) return void this.#line.shift();
+    // Deferred, so that a long line of requests that end at once cannot overflow the stack.
+    this.#clock.defer(() => {
+      this.#line.shift();
+      const next = this.#line[0]!;
+      this.#beginTurn(next);
+      if (this.#isStopped || next.isOverdue()) this.#end(next, NOT_SENT);
+      else this.#try(next);
+    });
+  }
+}
+
+function isFinal({ response, refusal, isHopeless = false }: Attempt<unknown>): boolean {
+  return isHopeless || refusal !== undefined || (response !== null && !hasError(response, isNotController));
 }
 
 function isNotController(errorCode: number): boolean {
@@ -171,3 +164,4 @@ function isAnyError(errorCode: number): boolean {
 }
 
 const RETRY_MS = 50;
+const NOT_SENT: Attempt<never> = { response: null, hasArrived: false };

@@ -1,6 +1,11 @@
 import { deepEqual, equal } from 'node:assert/strict';
 import { test } from 'node:test';
-import { ForwardedRequests, type Attempt } from '../../../src/control/requests/forwarded_requests.ts';
+import {
+  ForwardedRequests,
+  type Attempt,
+  type MakeAttempt,
+  type Order,
+} from '../../../src/control/requests/forwarded_requests.ts';
 import { ErrorCode } from '../../../src/protocol/errors.ts';
 import { LogMachine } from '../../log/log_machine.ts';
 
@@ -9,9 +14,22 @@ interface Response {
 }
 
 const TIMEOUT_MS = 30_000;
+const IN_TURN: Order = { waitsForTurn: true, givesWay: false };
+const UNORDERED: Order = { waitsForTurn: false, givesWay: false };
 const responseWith = (...errorCodes: ErrorCode[]): Response => ({
   topics: errorCodes.map((errorCode) => ({ errorCode })),
 });
+
+function start<Body = Response>(
+  requests: ForwardedRequests,
+  order: Order,
+  attempt: MakeAttempt<Body>,
+  answer: (response: Body) => void,
+  fail: () => void,
+  refused = fail,
+): void {
+  requests.run({ order, attempt, answer, fail, refused });
+}
 
 /** Forwards a request whose attempts have the given outcomes. The last one repeats. Returns what the client gets. */
 function forward(outcomes: readonly Attempt<Response>[]): { outcome: Response | null; attempts: number; ms: number } {
@@ -20,7 +38,9 @@ function forward(outcomes: readonly Attempt<Response>[]): { outcome: Response | 
   const results: (Response | null)[] = [];
   const startMs = clock.monotonicMs();
   let attempts = 0;
-  requests.run<Response>(
+  start<Response>(
+    requests,
+    UNORDERED,
     (attempted) => {
       const outcome = outcomes[Math.min(attempts, outcomes.length - 1)]!;
       attempts++;
@@ -68,7 +88,9 @@ test('when the node stops, the waiting requests end, and others are not repeated
   const requests = new ForwardedRequests(clock, TIMEOUT_MS);
   const ended: (Response | null)[] = [];
   const run = (outcome: Attempt<Response>): void =>
-    requests.run<Response>(
+    start<Response>(
+      requests,
+      UNORDERED,
       (attempted) => attempted(outcome),
       (response) => ended.push(response),
       () => ended.push(null),
@@ -92,7 +114,14 @@ test('an unserved request stays in doubt if an earlier attempt may have taken ef
     const outcomes: string[] = [];
     const note = (outcome: string) => () => void outcomes.push(outcome);
     const requests = new ForwardedRequests(clock, TIMEOUT_MS);
-    requests.run<null>((attempted) => attempted(attempts.shift()!), note('answered'), note('failed'), note('unserved'));
+    start<null>(
+      requests,
+      UNORDERED,
+      (attempted) => attempted(attempts.shift()!),
+      note('answered'),
+      note('failed'),
+      note('unserved'),
+    );
     world.runFor(TIMEOUT_MS);
     deepEqual(outcomes, [hasArrived ? 'failed' : 'unserved']);
   }
@@ -103,7 +132,9 @@ test('a request is not repeated after its machine was frozen or suspended for lo
     const { clock, world } = new LogMachine(1);
     const checks: (() => boolean)[] = [];
     const fail = t.mock.fn();
-    new ForwardedRequests(clock, TIMEOUT_MS).run<Response>(
+    start(
+      new ForwardedRequests(clock, TIMEOUT_MS),
+      UNORDERED,
       (attempted, isOverdue) => {
         checks.push(isOverdue!);
         attempted(arrived(null));
@@ -131,7 +162,9 @@ test('requests in turn reach the controller in the order of their arrival, whene
         if (isActive) events.push(name);
         clock.schedule(20, () => attempted(isActive ? arrived(responseWith(ErrorCode.NONE)) : nobody));
       };
-      requests.runInTurn(
+      start(
+        requests,
+        IN_TURN,
         attempt,
         () => events.push('answered'),
         () => events.push('failed'),
@@ -153,7 +186,9 @@ test('a request that has waited for its turn is not sent after its time, or afte
         if (name !== 'stuck') events.push(`${name} sent`);
         attempted(outcome);
       };
-      requests.runInTurn(
+      start(
+        requests,
+        IN_TURN,
         attempt,
         () => events.push(`${name} answered`),
         () => events.push(`${name} failed`),
@@ -175,7 +210,9 @@ test('neither a request that hangs nor a hopeless one keeps its turn', () => {
   const requests = new ForwardedRequests(clock, TIMEOUT_MS);
   const events: string[] = [];
   const run = (outcome: Attempt<Response> | null): void =>
-    requests.runInTurn<Response>(
+    start<Response>(
+      requests,
+      IN_TURN,
       (attempted) => (outcome === null ? undefined : attempted(outcome)),
       () => events.push('answered'),
       () => events.push('failed'),
@@ -187,4 +224,27 @@ test('neither a request that hangs nor a hopeless one keeps its turn', () => {
   deepEqual(events.slice(), []);
   world.runAll();
   deepEqual(events, ['failed', 'answered']);
+});
+
+test('a request that is overtaken is not repeated, and holds up no later one', () => {
+  const { clock, world } = new LogMachine(1);
+  const requests = new ForwardedRequests(clock, TIMEOUT_MS);
+  const events: string[] = [];
+  const outcomes: ((outcome: Attempt<Response>) => void)[] = [];
+  for (const name of ['move', 'cancel']) {
+    const attempt: MakeAttempt<Response> = (attempted) => {
+      events.push(`${name} sent`);
+      outcomes.push(attempted);
+    };
+    start(
+      requests,
+      { waitsForTurn: false, givesWay: true },
+      attempt,
+      () => events.push(`${name} answered`),
+      () => events.push(`${name} failed`),
+    );
+  }
+  for (const attempted of outcomes.splice(0)) attempted(arrived(null));
+  world.runFor(1000);
+  deepEqual(events.toSorted(), ['cancel sent', 'cancel sent', 'move failed', 'move sent']);
 });

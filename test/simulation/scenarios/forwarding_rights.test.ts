@@ -391,5 +391,5 @@ test('a request that outgrows a limit on its way to the controller does not hold
     assert.deepEqual(codesOf(cluster.create('local', edge, 'a')), [TOPIC_AUTHORIZATION_FAILED]);
     world.runFor(7);
   }
-  assert.ok(closings() > 6, 'the frames are too long for the controller');
+  assert.equal(closings(), 6, 'each frame is too long for the controller, and gives way after one attempt');
 });
