@@ -1,3 +1,4 @@
+import type { Uuid } from '../../../base/uuid.ts';
 import { shortened } from '../../../base/visible_text.ts';
 import type { GroupCluster, WantedTopic } from '../group_cluster.ts';
 import type { TopicNames } from '../topic_names.ts';
@@ -23,6 +24,10 @@ interface SubtopologyLayout {
 
 export interface HashedLayout extends Layout {
   readonly metadataHash: bigint;
+  /** The id of each internal topic that exists. */
+  readonly internalIds: ReadonlyMap<string, Uuid>;
+  /** The internal topics that had another id in the previous layout. */
+  readonly replaced: ReadonlySet<string>;
 }
 
 /** Keeps the layout of each topology until one of its topics changes. */
@@ -42,11 +47,22 @@ export class Layouts {
     if (known?.version === version) return known.layout;
     const metadataHash = this.#cluster.metadataHash(topology.requiredTopics);
     const layout =
-      known?.layout.metadataHash === metadataHash
-        ? known.layout
-        : { ...layoutOf(topology, (name) => this.#topics.byName(name)?.partitionCount), metadataHash };
+      known?.layout.metadataHash === metadataHash ? known.layout : this.#next(topology, metadataHash, known?.layout);
     this.#known.set(topology, { version, layout });
     return layout;
+  }
+
+  #next(topology: Topology, metadataHash: bigint, previous: HashedLayout | undefined): HashedLayout {
+    const internalIds = new Map<string, Uuid>();
+    const replaced = new Set<string>();
+    for (const { name } of topology.subtopologies.flatMap(internalTopicsOf)) {
+      const topic = this.#topics.byName(name);
+      if (topic === undefined) continue;
+      internalIds.set(name, topic.id);
+      if ((previous?.internalIds.get(name) ?? topic.id) !== topic.id) replaced.add(name);
+    }
+    const layout = layoutOf(topology, (name) => this.#topics.byName(name)?.partitionCount);
+    return { ...layout, metadataHash, internalIds, replaced };
   }
 }
 

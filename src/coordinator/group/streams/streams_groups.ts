@@ -167,13 +167,14 @@ export class StreamsGroups {
     // Read before the member's change, so that both changes share one epoch.
     const { comingEpoch } = group;
     const wasReady = group.metadata.validatedTopologyEpoch !== NO_TOPOLOGY;
+    const hadOtherTopics = group.metadata.metadataHash !== layout.metadataHash;
     const failure =
       this.#updateMember(beat) ??
       this.#updateMetadata(beat, comingEpoch) ??
       this.members.advance(group, memberId, reported, request.memberEpoch === MemberEpoch.joining);
     if (failure !== null) return failure;
     if (group.metadata.epoch !== groupEpoch) this.#warnOfUnequalInputs(beat);
-    if (wasReady) this.#warnOfDeletedTopics(beat);
+    if (wasReady && hadOtherTopics) this.#warnOfDeletedTopics(beat);
     this.#noteShutdown(group, request, client);
     if (request.memberEpoch === MemberEpoch.joining) this.#askedForReport.delete(before);
     if (reported === null && this.#asksForReport(group, memberId, before)) return TASKS_NEEDED;
@@ -282,9 +283,10 @@ export class StreamsGroups {
   #warnOfDeletedTopics({ request, group, client, layout }: Beat): void {
     // The first member after a reset finds the topics missing too.
     const isAlone = request.memberEpoch === MemberEpoch.joining && group.members.size === 1;
-    if (layout.missing.length === 0 || isAlone) return;
-    const topics = someOf(layout.missing.map(({ name }) => name));
-    this.#options.warnings.warn(group.id, client, DELETED_TOPICS, { topics });
+    // A producer of the application can create a topic again before any heartbeat finds it missing.
+    const deleted = [...layout.missing.map(({ name }) => name), ...layout.replaced];
+    if (deleted.length === 0 || isAlone) return;
+    this.#options.warnings.warn(group.id, client, DELETED_TOPICS, { topics: someOf(deleted) });
   }
 
   #noteShutdown(

@@ -254,6 +254,19 @@ describe('the topics of a streams group', () => {
     );
   });
 
+  test('the log also warns if the internal topic exists again at the next heartbeat', () => {
+    const app = new Application();
+    const a = app.join('a');
+    app.settle(a);
+    app.machine.deleteTopics('changelog');
+    app.machine.addTopic('changelog', 4);
+    a.beat();
+    assert.deepEqual(
+      warningsOf(app).map(({ fields }) => fields['topics']),
+      ['changelog'],
+    );
+  });
+
   test('the status and the log say why a topic cannot be created', () => {
     const app = new Application();
     app.machine.deleteTopics('changelog');
