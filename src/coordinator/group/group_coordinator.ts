@@ -83,7 +83,6 @@ export class GroupCoordinator implements CoordinatorState<GroupRecord> {
   /** Topics of loaded offsets whose records have no topic id. */
   readonly #topicsWithoutId = new Set<string>();
   #isLoaded = false;
-  #hasSkipped = false;
 
   constructor(options: GroupCoordinatorOptions) {
     const { clock, log, records, timeline, config } = options;
@@ -202,7 +201,7 @@ export class GroupCoordinator implements CoordinatorState<GroupRecord> {
       log.warn('a group has more members than group.max.size: some will have to leave', { group: group.id });
       this.#rebalances.begin(group, causeWithoutMember('the group is larger than group.max.size'));
     }
-    this.#cleanup.begin(this.#hasSkipped);
+    this.#cleanup.begin();
   }
 
   unload(): void {
@@ -268,8 +267,10 @@ export class GroupCoordinator implements CoordinatorState<GroupRecord> {
   }
 
   #skip(group: string): void {
-    if (this.#hasSkipped) return;
-    this.#hasSkipped = true;
+    const { unreadableGroups } = this.#cleanup;
+    const isFirst = unreadableGroups.size === 0;
+    unreadableGroups.add(group);
+    if (!isFirst) return;
     const message =
       'records of a group have an unknown format and are skipped: its offsets stay, but restart its members';
     this.#options.log.warn(message, { group, partition: this.#options.partition });

@@ -31,12 +31,12 @@ export interface OffsetCleanupOptions {
 
 /** Removes offsets that nobody needs any more, and groups that have nothing left. All of it is done in steps. */
 export class OffsetCleanup {
+  /** Groups of which the load has skipped records. One that looks abandoned may have had members until the load. */
+  readonly unreadableGroups = new Set<string>();
   readonly #options: OffsetCleanupOptions;
   readonly #nextCheck: Deadline;
   readonly #nextSweep: Deadline;
   readonly #loadedMs: number;
-  /** Whether the load has skipped unreadable records. A group that looks abandoned may then have had members until the load. */
-  #hasSkipped = false;
   /** Deleted topics that the next sweep must look for. Null if it must look at all offsets. */
   #unswept: Set<string> | null = null;
   #retryMs = RETRY_MS_MIN;
@@ -54,8 +54,7 @@ export class OffsetCleanup {
    * Begins after loading with the offsets of topics that no longer exist. Expired offsets are removed only after the first
    * interval, so that consumers have time to come back after a long stop of the broker.
    */
-  begin(hasSkipped: boolean): void {
-    this.#hasSkipped = hasSkipped;
+  begin(): void {
     this.#sweep();
     this.#scheduleNext();
   }
@@ -172,6 +171,7 @@ export class OffsetCleanup {
   *#removalOfExpiredOffsets(group: Group): BulkJob<GroupRecord> {
     const { groups, offsets, transactional, log, clock, retentionMs } = this.#options;
     const wallMs = clock.wallMs();
+    if (this.unreadableGroups.has(group.id) && wallMs - this.#loadedMs < retentionMs) return;
     const topics = new Set<string>();
     const unread = new Set<string>();
     let partitions = 0;
@@ -184,9 +184,7 @@ export class OffsetCleanup {
         (group.unreadSinceMs ??= new Map()).set(topic, sinceMs);
       }
       const awaitsSubscriber = !group.isEmpty && wallMs - sinceMs < Math.min(retentionMs, SUBSCRIBER_GRACE_MS);
-      const isInDoubt = this.#hasSkipped && wallMs - this.#loadedMs < retentionMs;
-      const isExpired =
-        !awaitsSubscriber && !isInDoubt && hasExpired(group, topic, facts, wallMs, retentionMs, this.#loadedMs);
+      const isExpired = !awaitsSubscriber && hasExpired(group, topic, facts, wallMs, retentionMs, this.#loadedMs);
       if (!isExpired || transactional.has(group.id, topic, partition)) yield NO_RECORDS;
       else {
         if (topics.size < NAMED_TOPICS_MAX) topics.add(topic);

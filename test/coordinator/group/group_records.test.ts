@@ -120,6 +120,14 @@ test('the retention of a group whose records cannot be read begins with the load
   deepEqual(groups.fetched(), {});
 });
 
+test('records of another group that cannot be read delay no expiry', () => {
+  const day = 86_400_000;
+  const unreadable = { ...otherGroupRecord(5, 'other'), value: Uint8Array.of(0, 99) };
+  const groups = loaded([unreadable]).restarted({ retentionMs: day }, 9 * day);
+  groups.pass(600_000);
+  deepEqual(groups.fetched(), {});
+});
+
 test('offsets and expiry times of the whole 64-bit range are loaded', () => {
   const withNumber = (record: StoredRecord, at: number, value: bigint): StoredRecord => {
     new DataView(record.value!.buffer).setBigInt64(at, value);

@@ -188,7 +188,7 @@ export class Joining {
     const { clock, groups, records, log } = this.#options;
     const { groupId, memberId } = request;
     // A removed member of the old group keeps its id. If epochs began anew, it could get its former one again.
-    const generation = old.metadata.epoch;
+    const generation = old.comingEpoch - 1;
     // Without this record, the next coordinator would count the retention of the offsets from their commits.
     const value = {
       protocolType: CONSUMER_PROTOCOL,
