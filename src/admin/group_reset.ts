@@ -19,9 +19,16 @@ import type { TopicPartition } from './shapes/topics.ts';
 
 /** Works out the offsets of a reset, and changes nothing. `setOffsets` applies them. They are always within their logs. */
 export async function planReset(cluster: ClusterClient, request: ResetRequest): Promise<ResetPlan> {
-  await checkGroupId(cluster, request.id);
-  const plan = await cluster.retrying(() => planOnce(cluster, request));
   const { id, to } = request;
+  await checkGroupId(cluster, id);
+  const source = to.kind === 'group' ? await findGroup(cluster, to.id, { needsMembers: false }) : null;
+  checkCommits(source, 'describe');
+  const plan = await cluster.retrying(() => planOnce(cluster, request));
+  if (source !== null && source.members.length > 0) {
+    plan.warnings.push(
+      `${groupPhrase(source.id)} has members, so its offsets can still move; stop them first to repeat no records`,
+    );
+  }
   // A copy that lacks the pending offsets of its source reads the records of that transaction again.
   for (const group of new Set([id, to.kind === 'group' ? to.id : id])) {
     plan.warnings.push(...(await pendingWarnings(cluster, group, plan.offsets)));
@@ -32,7 +39,6 @@ export async function planReset(cluster: ClusterClient, request: ResetRequest): 
 async function planOnce(cluster: ClusterClient, { id, to, topics }: ResetRequest): Promise<ResetPlan> {
   const group = await findGroup(cluster, id);
   checkCommits(group, 'reset');
-  if (to.kind === 'group') checkCommits(await findGroup(cluster, to.id, { needsMembers: false }), 'describe');
   const isRelative = to.kind === 'shift' || to.kind === 'group';
   const sourceId = to.kind === 'group' ? to.id : id;
   const { scope, isPartial } =

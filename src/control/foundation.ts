@@ -231,7 +231,7 @@ function reportLosses(
 
 // The checkpoints still list a log for a moment after this node has deleted it.
 const VANISHED =
-  'partitions start again without records, because their directories are gone; that is harmless if they were moved away or deleted just before this node crashed';
+  'partitions start again without records, because their directories are gone; that is expected if you have moved them away, or if they were deleted just before a crash';
 const GIVEN_UP =
   'partitions start again without records, because millrace.lost.directories has given up their log directory';
 const OLDER_COPY =

@@ -16,7 +16,8 @@ interface ChangeProps<Plan> {
   readonly preview?: {
     readonly run: () => Promise<Plan>;
     readonly show: (plan: Plan) => Children;
-    readonly isEmpty?: (plan: Plan) => boolean;
+    /** Whether the plan cannot be confirmed, so the user must ask for another. */
+    readonly isUnusable?: (plan: Plan) => boolean;
   };
   /** A dry run that returns warnings. If there are any, the user must confirm once more. */
   readonly check?: () => Promise<string[]>;
@@ -80,7 +81,7 @@ function useSubmission<Plan>(props: ChangeProps<Plan>) {
   const input = JSON.stringify(command);
   const plan = tried?.input === input ? tried.plan : undefined;
   const cautions = checked?.input === input ? checked.cautions : [];
-  const isDry = preview !== undefined && (plan === undefined || preview.isEmpty?.(plan));
+  const isDry = preview !== undefined && (plan === undefined || preview.isUnusable?.(plan));
   const buttons = useRef<HTMLDivElement>(null);
   // A long effect would push the refusal and the buttons out of sight.
   useEffect(() => {

@@ -3,6 +3,7 @@ import { AdminError, orFailure } from '../../admin/admin_error.ts';
 import { describeCluster } from '../../admin/brokers.ts';
 import type { ClusterClient } from '../../admin/cluster_client.ts';
 import { checkHealth, NEEDED_PERMISSIONS } from '../../admin/cluster_health.ts';
+import { mayHideTopics } from '../../admin/partitions.ts';
 import { describeQuorum } from '../../admin/quorum.ts';
 import { listTopics } from '../../admin/topics.ts';
 import { visibleText } from '../../base/visible_text.ts';
@@ -40,7 +41,11 @@ export function addStateVerbs(noun: Command, context: CommandContext): void {
 async function infoReport(cluster: ClusterClient): Promise<Report> {
   const [{ clusterId, brokers }, topics] = await Promise.all([describeCluster(cluster), listTopics(cluster)]);
   const asked = await orFailure(describeQuorum(cluster));
-  const [quorum, warnings] = asked instanceof AdminError ? [null, [asked.message]] : [asked, []];
+  const quorum = asked instanceof AdminError ? null : asked;
+  const warnings = asked instanceof AdminError ? [asked.message] : [];
+  if ((await orFailure(mayHideTopics(cluster))) === true) {
+    warnings.push('the counts cover only the topics that you may describe');
+  }
   const ordered = brokers.toSorted((one, other) => one.brokerId - other.brokerId);
   const facts = {
     clusterId,

@@ -100,7 +100,7 @@ function reportOf(all: Rankings, limit: number): Report {
   const tables = [
     listing(facts.brokers, BROKER_COLUMNS, 'No broker answers.'),
     listing(facts.threads, THREAD_COLUMNS, ''),
-    listing(facts.topics, [['topic', ({ name }) => name], ...LOAD_COLUMNS], 'No topics.'),
+    listing(facts.topics, [['topic', ({ name }) => name], ...LOAD_COLUMNS], 'No topics that you may describe.'),
     listing(facts.groups, GROUP_COLUMNS, 'No groups that you may describe.'),
   ];
   return { text: [`${counts.join(', ')}\n`, ...tables].join('\n'), facts, ...partial(all.missing) };

@@ -258,6 +258,12 @@ describe('groups and transactions', { timeout: 2 * hangLimitMs }, () => {
     await user.expect('group list --state Stable', /^.*\nbusy +Stable +classic +consumer +\d+\n$/);
     await user.refuses('group reset busy -t orders --to-latest -y', /stop its consumers/);
     await user.refuses('group delete busy -y', /stop its consumers/);
+    const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset: 1, committedMetadata: '' }] }];
+    await ask(Call.OffsetCommit, 7, { groupId: 'busy', memberId, generationIdOrMemberEpoch: generationId, topics });
+    await user.expect(
+      'group reset heir --to-group busy --dry-run',
+      /group busy has members, so its offsets can still move/,
+    );
     if (skipOnKafka) return;
     const offsets = [{ topic: 'orders', partition: 0, offset: 1 }];
     equal((await api.failure('PUT', '/group/offsets', { id: 'busy', offsets })).status, 409);

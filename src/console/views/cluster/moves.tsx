@@ -144,7 +144,7 @@ function Move({ goal, ...props }: { title: string; goal: MoveGoal; command: Comm
     <Change
       {...props}
       verb="Start moving"
-      preview={{ run: () => send<MovePlan>('POST', '/reassignments/plan', { goal }), show, isEmpty }}
+      preview={{ run: () => send<MovePlan>('POST', '/reassignments/plan', { goal }), show, isUnusable: isEmpty }}
       run={({ partitions }) => send<PartitionOutcomes>('POST', '/reassignments', { partitions }).then(requireAll)}
       done="Started the moves"
       next={linkTo('cluster', { tab: 'reassignments' })}
@@ -195,7 +195,7 @@ export function ElectLeaders({ topic, topicId }: Partial<SeenTopic>): VNode {
       verb="Elect"
       isDestructive={unclean}
       command={{ verb: 'cluster elect', options: { topic, unclean } }}
-      preview={{ run: () => elect(true), show, isEmpty: (plan) => electedIn(plan).size === 0 }}
+      preview={{ run: () => elect(true), show, isUnusable: (plan) => electedIn(plan).size === 0 }}
       run={run}
       done="Elected the leaders"
     >

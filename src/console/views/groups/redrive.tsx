@@ -67,7 +67,7 @@ export function Redrive({ id }: { id: string }): VNode {
       verb="Send back"
       isDestructive
       command={{ verb: 'share redrive', operands: [id], options: { from: from ?? false } }}
-      preview={{ run: planned, show: (plan) => !isRunning && !outcome && <Effect {...plan} />, isEmpty }}
+      preview={{ run: planned, show: (plan) => !isRunning && !outcome && <Effect {...plan} />, isUnusable: isEmpty }}
       run={run}
       done={() => dialog.done}
       showsOutcome

@@ -92,7 +92,7 @@ export function ResetOffsets(given: { id?: string; topic?: string; partition?: n
       isDestructive
       command={{ verb: 'group reset', operands: [id], options }}
       // Running members keep committing, so a plan that saw members is out of date when they have stopped.
-      preview={{ run: plan, show: (effect) => <Effect {...effect} />, isEmpty: ({ members }) => members > 0 }}
+      preview={{ run: plan, show: (effect) => <Effect {...effect} />, isUnusable: ({ members }) => members > 0 }}
       run={({ offsets }) =>
         send('PUT', '/group/offsets', {
           id,
