@@ -72,7 +72,7 @@ export async function checkHealth(cluster: ClusterClient): Promise<ClusterHealth
   // A broker that lacks this client's listener cannot be asked, which is no fault.
   const silent = logs.missing.filter((node) => brokers.some(({ nodeId }) => nodeId === node.nodeId));
   if (!(conditions instanceof AdminError)) silent.push(...conditions.missing.filter((node) => !isForeign(node)));
-  const warnings = await coordinatorWarnings(cluster, awake, led);
+  const warnings = await coordinatorWarnings(cluster, awake, led, isPartial);
   const answering = awake.filter(({ nodeId }) => !silent.some((node) => node.nodeId === nodeId));
   warnings.push(
     ...(await retentionWarnings(
@@ -118,13 +118,15 @@ async function coordinatorWarnings(
   cluster: ClusterClient,
   brokers: readonly { readonly nodeId: number }[],
   partitions: readonly PartitionState[],
+  isPartial: boolean,
 ): Promise<string[]> {
   const log = COORDINATOR_LOGS.transaction;
   const warnings: string[] = [];
   for (const { nodeId } of brokers) {
     const leads = (name: string): boolean =>
       partitions.some(({ topic, leader }) => topic === name && leader === nodeId);
-    if (![log, COORDINATOR_LOGS.group, SHARE_STATE_LOG].some(leads)) continue;
+    // A user from whom topics are hidden may not see which brokers coordinate.
+    if (!isPartial && ![log, COORDINATOR_LOGS.group, SHARE_STATE_LOG].some(leads)) continue;
     const versions = await orFailure(cluster.versionsOf(nodeId));
     if (versions instanceof AdminError) continue;
     if (!versions.lists(ApiKey.WriteTxnMarkers)) {

@@ -16,6 +16,7 @@ test('a quorum without a leader is called that, a failed directory is named once
       results: [{ logDir: '/b', errorCode: ErrorCode.KAFKA_STORAGE_ERROR, topics: [] }],
       ailments: ['has a full log directory', 'has a failed log directory'],
       topics: [{ partitions: [{ errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER }] }],
+      stalls: [{ kind: 'coordinator-retention', message: 'groups will lose their offsets' }],
     });
   const methods = {
     ask,
@@ -23,12 +24,13 @@ test('a quorum without a leader is called that, a failed directory is named once
     learn: () => {},
     metadata: (names: string[] | null) =>
       Promise.resolve({ topics: names ? [{ errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED }] : [] }),
-    versionsOf: () => Promise.resolve({ highest: () => 0 }),
+    versionsOf: () => Promise.resolve({ highest: () => 0, lists: () => true }),
   };
-  const { problems, unchecked } = await checkHealth(
+  const { problems, unchecked, warnings } = await checkHealth(
     Object.setPrototypeOf(methods, ClusterClient.prototype) as ClusterClient,
   );
   deepEqual(unchecked, ['all topics']);
+  deepEqual(warnings, ['on broker 1, groups will lose their offsets']);
   deepEqual(problems, [
     'the quorum of controllers has no leader; more than half of the voting controllers must run and reach each other',
     '/b of broker 1 has failed (KAFKA_STORAGE_ERROR)',

@@ -538,8 +538,9 @@ export class Connections {
     const patienceMs = this.#idleMsMax < 0 ? Infinity : Math.max(this.#idleMsMax, SLOW_READER_MS_MIN);
     let neededBytes = this.#buffers.space === 0 ? this.#buffers.takenBytes / 4 : 0;
     for (const connection of stalled.toSorted((one, other) => one.progressMs - other.progressMs)) {
-      if (neededBytes > 0) this.drop(connection, 'it did not read its responses while memory for responses was short');
-      else if (connection.stalledMs(nowMs) >= patienceMs) this.drop(connection, 'it did not read its responses');
+      if (neededBytes > 0) {
+        this.drop(connection, 'it read its responses too slowly while memory for responses was short');
+      } else if (connection.stalledMs(nowMs) >= patienceMs) this.drop(connection, 'it did not read its responses');
       for (const { bytes } of connection.pinned) neededBytes -= bytes.length;
     }
   }

@@ -62,7 +62,7 @@ export class Members<Member extends AssignedMember, Group extends AssignedGroup<
   readonly #history: RebalanceHistory;
   /** Why each group is not stable. */
   readonly #rebalances = new WeakMap<Group, Rebalance>();
-  /** Loaded groups. A load can find a member's partitions without the member, after unreadable records or during a compaction. */
+  /** Loaded groups that have not been checked for orphans yet. A load can find a member's partitions without the member, after unreadable records or during a compaction. */
   readonly #mayHaveOrphans = new WeakSet<Group>();
 
   constructor(options: MembersOptions, rules: GroupRules<Group>) {

@@ -55,7 +55,9 @@ export class Rebalances {
     // Members that still wait for an assignment of the old generation must join again.
     if (group.phase === 'CompletingRebalance') this.endSync(group, ErrorCode.REBALANCE_IN_PROGRESS, () => NO_BYTES);
     group.unsynced.clear();
-    group.rebalance = rebalanceOf(cause, clock.monotonicMs());
+    // The members of an interrupted rebalance have waited since its beginning.
+    const interrupted = group.phase === 'CompletingRebalance' ? group.rebalance : null;
+    group.rebalance = rebalanceOf(cause, interrupted?.beganMs ?? clock.monotonicMs());
     group.awaitsFirstMembers = group.isEmpty;
     group.moveTo('PreparingRebalance', clock.wallMs());
     if (group.awaitsFirstMembers) {

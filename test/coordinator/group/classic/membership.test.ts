@@ -46,6 +46,16 @@ test('if the assignments cannot be stored, all members get an error and join aga
   equal(groups.heartbeat(leader, generationId), ErrorCode.REBALANCE_IN_PROGRESS);
 });
 
+test('the time of a rebalance includes that of one which it has interrupted', () => {
+  const groups = new GroupMachine();
+  const { leader } = twoJoined(groups);
+  groups.pass(2000);
+  const joining = groups.joinTwice();
+  for (const { memberId } of groups.describe().members.slice(0, 2)) groups.join({ memberId });
+  groups.sync({ memberId: leader, generationId: joining.answer!.generationId });
+  equal(groups.lines.at(-1)!.fields['tookMs'], 2000);
+});
+
 test('attempts to rebalance on a full disk cause no log lines of their own, because a stall names the cause', () => {
   const groups = new GroupMachine();
   const { memberId } = groups.joinTwice().answer!;
