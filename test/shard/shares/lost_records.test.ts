@@ -72,7 +72,8 @@ test('I9: what was finished in front of the cut stays so, also if an answer of t
   mock.mock.mockImplementationOnce(function (this: StateClient, key, stateEpoch, startOffset, done) {
     initialize.call(this, key, stateEpoch, startOffset, () => done(FAILURE));
   });
-  deepEqual(await (await queue.join()).collect(2), ['0-1 #2', '10-24 #1']);
+  // The first two are handed out when their state is stored again, which can be after the others.
+  deepEqual((await (await queue.join()).collect(2)).toSorted(), ['0-1 #2', '10-24 #1']);
   equal(node.logged(TAKEN_BACK).length, 1);
   deepEqual(await queue.progress(), { startOffset: 0, lag: 17 });
   node.restart();
