@@ -26,7 +26,7 @@ export async function planReset(cluster: ClusterClient, request: ResetRequest): 
   const plan = await cluster.retrying(() => planOnce(cluster, request));
   if (source !== null && source.members.length > 0) {
     plan.warnings.push(
-      `${groupPhrase(source.id)} has members, so its offsets can still move; stop them first to repeat no records`,
+      `${groupPhrase(source.id)} has members, so its offsets can still move; to take over from them, stop them and plan this reset again`,
     );
   }
   // A copy that lacks the pending offsets of its source reads the records of that transaction again.

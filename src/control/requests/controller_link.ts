@@ -91,6 +91,8 @@ export class ControllerLink {
   readonly #clients: Peers[] = [];
   readonly #newClient: () => Peers;
   readonly #forwarded: ForwardedRequests;
+  /** Changes of access have their own order, so that a revocation does not wait until hundreds of topics are created. */
+  readonly #forwardedAccess: ForwardedRequests;
   readonly #held: HeldRequests;
   readonly #clock: Clock;
   readonly #ports: ControlPorts;
@@ -128,6 +130,7 @@ export class ControllerLink {
     this.#forLarge = this.#newClient();
     this.#forSuspect = this.#newClient();
     this.#forwarded = new ForwardedRequests(clock, REQUEST_TIMEOUT_MS);
+    this.#forwardedAccess = new ForwardedRequests(clock, REQUEST_TIMEOUT_MS);
     this.#held = new HeldRequests(ports.threads.heap().limitBytes);
     this.#heartbeatPatienceMs = config.membership.sessionTimeoutMs / 4;
     this.#clock = clock;
@@ -194,7 +197,7 @@ export class ControllerLink {
       const answer = answerOf(kind, call);
       const caller = { client: call.client, apiVersion: call.apiVersion, rights, isLarge, isSuspect };
       const route = (rest: typeof body, answerRest: typeof answer): void =>
-        this.#route(call, caller, orderOf(kind.request.apiKey!, isLarge), answerRest, (attempted, isOverdue) =>
+        this.#route(call, caller, kind.request.apiKey!, answerRest, (attempted, isOverdue) =>
           this.#attempt(kind, rest, execute, call, { ...caller, isOverdue }, attempted),
         );
       if (gate === undefined) route(body, answer);
@@ -211,14 +214,15 @@ export class ControllerLink {
   /** Makes as many attempts as the call's header asks for, or one for a suspect request, and ends the call. */
   #route<Response>(
     call: ReceivedCall,
-    { isSuspect = false }: Caller,
-    order: Order,
+    { isLarge = false, isSuspect = false }: Caller,
+    apiKey: number,
     answer: (response: Response) => void,
     attempt: MakeAttempt<Response>,
   ): void {
     const refused = (refusal: Refusal): void => refuse(call, refusal);
     if (call.forwarding === 'repeatedly' && !isSuspect) {
-      return this.#forwarded.run({ order, attempt, answer, fail: () => call.fail(), refused });
+      const requests = ACCESS_APIS.has(apiKey) ? this.#forwardedAccess : this.#forwarded;
+      return requests.run({ order: orderOf(apiKey, isLarge), attempt, answer, fail: () => call.fail(), refused });
     }
     attempt(({ response, refusal }) => {
       if (refusal !== undefined) refused(refusal);
@@ -270,6 +274,7 @@ export class ControllerLink {
   /** Repeats no more requests of clients, because the node stops. */
   stopForwarding(): void {
     this.#forwarded.stop();
+    this.#forwardedAccess.stop();
   }
 
   /**
@@ -346,8 +351,8 @@ export class ControllerLink {
   }
 
   /**
-   * The former leader may be unreachable, so nothing waits for its responses. The new one must hear of this broker soon,
-   * and a client's request must not hold up those that wait for their turn.
+   * The former leader may be unreachable. The new one must hear of this broker soon, and a client's request must not hold
+   * up those that wait for their turn. Reassignments and suspect requests hold up none, so they wait for their response.
    */
   #followLeader(): void {
     const { leaderId } = this.#metadata.leadership;
@@ -379,6 +384,14 @@ const LATE_MS = 2000;
 const SMALL_REQUEST_BYTES_MAX = 64 * 1024;
 /** Further reassignments wait behind others. */
 const MOVE_CONNECTIONS_MAX = 8;
+const ACCESS_APIS: ReadonlySet<number> = new Set([
+  ApiKey.CreateAcls,
+  ApiKey.DeleteAcls,
+  ApiKey.AlterUserScramCredentials,
+  ApiKey.CreateDelegationToken,
+  ApiKey.RenewDelegationToken,
+  ApiKey.ExpireDelegationToken,
+]);
 /** No later request depends on these. */
 const UNORDERED_APIS: ReadonlySet<number> = new Set([
   ApiKey.ListPartitionReassignments,

@@ -56,13 +56,14 @@ async function infoReport(cluster: ClusterClient): Promise<Report> {
     topics: topics.length,
     partitions: topics.reduce((sum, { partitions }) => sum + partitions, 0),
   };
+  const internalCount = topics.filter(({ isInternal }) => isInternal).length;
   const text = details([
     ['cluster id', clusterId],
     ['broker ids', facts.brokers],
-    ['down', facts.brokersDown.length > 0 ? facts.brokersDown : undefined],
+    ['ids that are down', facts.brokersDown.length > 0 ? facts.brokersDown : undefined],
     ['controller ids', facts.voters],
     ['active controller', facts.leaderId],
-    ['topics', facts.topics],
+    ['topics', internalCount > 0 ? `${facts.topics} (${internalCount} internal)` : facts.topics],
     ['partitions', facts.partitions],
   ]);
   return { text, facts, warnings, exitCode: quorum === null ? 1 : 0 };

@@ -40,7 +40,7 @@ export async function formatCommand(
   if (asked.addScram.length > 0 && outcome.skipped.includes(resolved.node.storage.metadataDirectory)) {
     output.complain(
       'warning: --add-scram has no effect, because the directory of the metadata is formatted already; ' +
-        'use millrace user create or millrace user set-password while the node runs, and create the first user on a listener without SCRAM\n',
+        'use millrace user create or millrace user set-password while the node runs; if the cluster has no user yet, that needs a listener without SCRAM\n',
     );
   } else {
     const warnings = [

@@ -1,8 +1,10 @@
-/** The order of the changes that one broker forwards while the active controller fails. */
+/** The order of the changes that one broker passes on to the active controller. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Call } from '../../../src/calls/table.ts';
+import { TopicChanges } from '../../../src/control/requests/topic_changes.ts';
 import { ErrorCode } from '../../../src/protocol/errors.ts';
+import { SmallNode } from '../../shard/small_node.ts';
 import { SimClientConnection } from '../clients/sim_client.ts';
 import { askNode } from '../clients/single_request.ts';
 import { SimNetwork } from '../ports/sim_network.ts';
@@ -12,6 +14,7 @@ import { ClusterScenario } from './cluster_scenario.ts';
 
 const CREATE = { ...Call.CreateTopics, version: 7 };
 const DELETE = { ...Call.DeleteTopics, version: 5 };
+const ALTER_USERS = { ...Call.AlterUserScramCredentials, version: 0 };
 const CREATION = { topics: [{ name: 't', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }] };
 const DELETION = { topicNames: ['t'], topics: [], timeoutMs: 1000 };
 const FROZEN_MS = 20_000;
@@ -40,6 +43,18 @@ test('a deletion that hangs at a frozen controller neither holds up later change
   assert.ok(world.nowMs < thawMs);
   world.runFor(2 * FROZEN_MS);
   assert.ok(truth.partitions().has('t-0'));
+});
+
+test('a creation that takes long holds up a later deletion, but no change of users', (t) => {
+  const machine = new SmallNode();
+  const create = t.mock.method(TopicChanges.prototype, 'create', ignore);
+  const answered: string[] = [];
+  machine.connect().send(CREATE, CREATION, () => answered.push('creation'), ignore);
+  machine.runUntil(() => create.mock.callCount() > 0);
+  machine.connect().send(DELETE, DELETION, () => answered.push('deletion'), ignore);
+  machine.connect().send(ALTER_USERS, { deletions: [], upsertions: [] }, () => answered.push('users'), ignore);
+  machine.world.runFor(10_000);
+  assert.deepEqual(answered, ['users']);
 });
 
 const ignore = (): void => {};

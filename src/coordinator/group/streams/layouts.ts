@@ -26,8 +26,6 @@ export interface HashedLayout extends Layout {
   readonly metadataHash: bigint;
   /** The id of each internal topic that exists. */
   readonly internalIds: ReadonlyMap<string, Uuid>;
-  /** The internal topics that had another id in the previous layout. */
-  readonly replaced: ReadonlySet<string>;
 }
 
 /** Keeps the layout of each topology until one of its topics changes. */
@@ -46,23 +44,18 @@ export class Layouts {
     const known = this.#known.get(topology);
     if (known?.version === version) return known.layout;
     const metadataHash = this.#cluster.metadataHash(topology.requiredTopics);
-    const layout =
-      known?.layout.metadataHash === metadataHash ? known.layout : this.#next(topology, metadataHash, known?.layout);
+    const layout = known?.layout.metadataHash === metadataHash ? known.layout : this.#compute(topology, metadataHash);
     this.#known.set(topology, { version, layout });
     return layout;
   }
 
-  #next(topology: Topology, metadataHash: bigint, previous: HashedLayout | undefined): HashedLayout {
+  #compute(topology: Topology, metadataHash: bigint): HashedLayout {
     const internalIds = new Map<string, Uuid>();
-    const replaced = new Set<string>();
     for (const { name } of topology.subtopologies.flatMap(internalTopicsOf)) {
       const topic = this.#topics.byName(name);
-      if (topic === undefined) continue;
-      internalIds.set(name, topic.id);
-      if ((previous?.internalIds.get(name) ?? topic.id) !== topic.id) replaced.add(name);
+      if (topic !== undefined) internalIds.set(name, topic.id);
     }
-    const layout = layoutOf(topology, (name) => this.#topics.byName(name)?.partitionCount);
-    return { ...layout, metadataHash, internalIds, replaced };
+    return { ...layoutOf(topology, (name) => this.#topics.byName(name)?.partitionCount), metadataHash, internalIds };
   }
 }
 

@@ -1,3 +1,4 @@
+import type { Uuid } from '../../../base/uuid.ts';
 import type { StreamsGroupMetadataValue } from '../../../protocol/schema/group_coordinator/17_streams_group_metadata.ts';
 import type { Timeline } from '../../timeline.ts';
 import { AssignedGroup, type AssignedPhase } from '../assigned/assigned_group.ts';
@@ -12,8 +13,10 @@ import type { Topology } from './topology.ts';
 export class StreamsGroup extends AssignedGroup<StreamsMember, StreamsGroupMetadataValue> {
   readonly type = 'streams';
   readonly taskOffsets: TaskOffsets;
-  /** The member that has asked all others to stop. No record has this, nor the next two fields. */
+  /** The member that has asked all others to stop. No record has this, nor the next three fields. */
   shutdownBy: string | null = null;
+  /** The ids of the internal topics at the last heartbeat. Null before the first one since the load. */
+  internalIds: ReadonlyMap<string, Uuid> | null = null;
   /** Until this time, a group that was empty waits for more members. */
   delayEndsMs = -Infinity;
   /** Rises whenever the partitions of an endpoint may have changed. */

@@ -167,14 +167,13 @@ export class StreamsGroups {
     // Read before the member's change, so that both changes share one epoch.
     const { comingEpoch } = group;
     const wasReady = group.metadata.validatedTopologyEpoch !== NO_TOPOLOGY;
-    const hadOtherTopics = group.metadata.metadataHash !== layout.metadataHash;
     const failure =
       this.#updateMember(beat) ??
       this.#updateMetadata(beat, comingEpoch) ??
       this.members.advance(group, memberId, reported, request.memberEpoch === MemberEpoch.joining);
     if (failure !== null) return failure;
     if (group.metadata.epoch !== groupEpoch) this.#warnOfUnequalInputs(beat);
-    if (wasReady && hadOtherTopics) this.#warnOfDeletedTopics(beat);
+    this.#warnOfDeletedTopics(beat, wasReady);
     this.#noteShutdown(group, request, client);
     if (request.memberEpoch === MemberEpoch.joining) this.#askedForReport.delete(before);
     if (reported === null && this.#asksForReport(group, memberId, before)) return TASKS_NEEDED;
@@ -280,11 +279,17 @@ export class StreamsGroups {
   }
 
   /** Kafka Streams restores its stores from the new, empty changelog, and reports no error. */
-  #warnOfDeletedTopics({ request, group, client, layout }: Beat): void {
+  #warnOfDeletedTopics({ request, group, client, layout }: Beat, wasReady: boolean): void {
+    const former = group.internalIds;
+    if (former === layout.internalIds) return;
+    group.internalIds = layout.internalIds;
+    // A producer of the application can create a topic again before any heartbeat finds it missing, so compare the ids.
+    const changed = [...(former ?? [])]
+      .filter(([name, id]) => layout.internalIds.get(name) !== id)
+      .map(([name]) => name);
+    const deleted = former === null && wasReady ? layout.missing.map(({ name }) => name) : changed;
     // The first member after a reset finds the topics missing too.
     const isAlone = request.memberEpoch === MemberEpoch.joining && group.members.size === 1;
-    // A producer of the application can create a topic again before any heartbeat finds it missing.
-    const deleted = [...layout.missing.map(({ name }) => name), ...layout.replaced];
     if (deleted.length === 0 || isAlone) return;
     this.#options.warnings.warn(group.id, client, DELETED_TOPICS, { topics: someOf(deleted) });
   }

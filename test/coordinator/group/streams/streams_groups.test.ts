@@ -259,6 +259,7 @@ describe('the topics of a streams group', () => {
     const a = app.join('a');
     app.settle(a);
     app.machine.deleteTopics('changelog');
+    app.describe();
     app.machine.addTopic('changelog', 4);
     a.beat();
     assert.deepEqual(
