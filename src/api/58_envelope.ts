@@ -58,6 +58,7 @@ export class EnvelopeHandler implements ApiHandler {
     if (verdict !== ErrorCode.NONE || !isServed) return reject(request, host, ErrorCode.UNSUPPORTED_VERSION);
     const isActive = host.node.activeController() === host.node.nodeId;
     if (!isActive && !isOwnApi(entry.key)) return reject(request, host, ErrorCode.NOT_CONTROLLER);
+    if (!isOwnApi(entry.key) && isFromFormerTerm(request, host)) return host.closeConnection(request, FORMER_TERM);
 
     request.session = new Session(client.principal, address, client.isByToken);
     request.envelopeId = request.correlationId;
@@ -89,6 +90,16 @@ export function putInEnvelope(request: Request, host: Pick<ApiHost, 'beginRespon
   endFrame(request.response, 0);
 }
 
+/**
+ * Whether another node has led since the first envelope of the connection. The broker may then have repeated its request
+ * there, and TCP delivers this copy late. It could delete a topic that was created again.
+ */
+function isFromFormerTerm({ origin }: Request, { node }: ApiHost): boolean {
+  const takeovers = node.controllerTakeovers();
+  origin.envelopeTakeovers ??= takeovers;
+  return origin.envelopeTakeovers !== takeovers;
+}
+
 /** Whether brokers forward the API, because only the active controller can execute it. */
 function mayBeForwarded({ onClients, onControllers, executes }: ApiEntry): boolean {
   return onClients && onControllers && executes === 'control';
@@ -98,3 +109,6 @@ function reject(request: Request, host: ApiHost, errorCode: ErrorCode): void {
   codecOf(envelopeResponse).encode(host.beginResponse(request), request.apiVersion, { errorCode });
   host.complete(request);
 }
+
+const FORMER_TERM =
+  'a forwarded request may be late, because another node has led meanwhile; its broker sends it again if it is not';

@@ -255,6 +255,8 @@ export interface NodeView {
   metadataEndOffset(): number;
   /** Node id of the active controller, or -1 if none is known. */
   activeController(): number;
+  /** How often another node has become the active controller since this node's start. */
+  controllerTakeovers(): number;
   /** True if `controller.listener.names` contains the listener. */
   isControllerListener(listener: number): boolean;
   /** True for `inter.broker.listener.name`. */

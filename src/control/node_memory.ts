@@ -5,6 +5,7 @@ import { publishedOffsetBytes } from '../metadata/published_offset.ts';
 import { allocateSharedMemory, type SharedMemory } from '../shared-memory/layout.ts';
 import { PartitionSlots } from '../shared-memory/partition_table.ts';
 import { recoveryPointsBytes } from '../shared-memory/recovery_points.ts';
+import { KnownController } from '../shard/shard_boot.ts';
 import { ThreadMemory } from '../shared-memory/thread_memory.ts';
 import type { ControlPorts } from './control_ports.ts';
 import { geometryOf } from './geometry.ts';
@@ -42,7 +43,7 @@ export function allocateNodeMemory(
     partitionIndex: new SharedArrayBuffer(partitionIndexBytes(config.storage.partitionsMax)),
     recoveryPoints: new SharedArrayBuffer(recoveryPointsBytes(config.storage.partitionsMax)),
     listenerPorts: new SharedArrayBuffer(Math.max(1, config.listeners.length) * 4),
-    knownController: new SharedArrayBuffer(4),
+    knownController: new SharedArrayBuffer(KnownController.BYTES),
     unservedKinds: new SharedArrayBuffer(UNSERVED_KINDS),
   };
 }

@@ -36,6 +36,7 @@ export function nodeView(
     kraftVersion: () => metadata.kraftVersion,
     metadataEndOffset: () => metadata.endOffset,
     activeController: () => controller.id,
+    controllerTakeovers: () => controller.takeovers,
     isControllerListener: (listener) => config.listeners[listener]!.isController,
     isInterBrokerListener: (listener) => config.listeners[listener]!.name === config.interBrokerListener,
     interBrokerPrincipal: principalOn(config.links.toBrokers),

@@ -44,9 +44,11 @@ export class ListenerPorts {
   }
 }
 
-/** Node id of the active controller as this node knows it, or -1. One word, which control writes. */
+/** Node id of the active controller as this node knows it, or -1. Only control writes it. */
 export class KnownController {
+  static readonly BYTES = 8;
   readonly #words: Int32Array;
+  #lastId = -1;
 
   constructor(memory: SharedArrayBuffer) {
     this.#words = new Int32Array(memory);
@@ -57,6 +59,15 @@ export class KnownController {
   }
 
   set id(nodeId: number) {
+    if (nodeId >= 0 && nodeId !== this.#lastId) {
+      this.#lastId = nodeId;
+      Atomics.add(this.#words, 1, 1);
+    }
     Atomics.store(this.#words, 0, nodeId);
+  }
+
+  /** How often another node has become the active controller. */
+  get takeovers(): number {
+    return Atomics.load(this.#words, 1);
   }
 }

@@ -87,6 +87,25 @@ test('an envelope is refused if its request must not be forwarded, or if another
   }
 });
 
+test('a connection is closed if its envelope arrives after another node has led, because it may be a late copy', () => {
+  let takeovers = 1;
+  const shard = new SmallShard({ controllerTakeovers: () => takeovers });
+  const envelope = envelopeOf(frameOf(createTopicsRequest, 7, 99, { topics: [] }));
+  const send = (broker: ReturnType<SmallShard['connect']>): number => {
+    broker.deliver(envelope);
+    shard.settle();
+    const calls = shard.calls.splice(0);
+    for (const call of calls) call.fail();
+    shard.settle();
+    return calls.length;
+  };
+  const old = shard.connect(CONTROLLER_LISTENER);
+  deepEqual([send(old), send(old)], [1, 1]);
+  takeovers = 3;
+  deepEqual([send(old), send(shard.connect(CONTROLLER_LISTENER))], [0, 1]);
+  deepEqual(shard.rejections.length, 1);
+});
+
 test('an envelope must name the client', () => {
   const create = frameOf(createTopicsRequest, 7, 99, { topics: [] });
   for (const malformed of [null, new Uint8Array(0), principal.subarray(0, -3), Uint8Array.of(0, 7, ...principal)]) {

@@ -140,6 +140,7 @@ export class SmallShard implements ChannelHandler {
       readonly telemetry?: string;
       /** Node id of the active controller. This node has the id 1. */
       readonly activeController?: number;
+      readonly controllerTakeovers?: () => number;
       /** Executes calls to this shard that concern no partition here. */
       readonly execute?: (call: ReceivedCall) => void;
       /** Executes calls to control, which otherwise wait in `calls`. */
@@ -251,6 +252,7 @@ export class SmallShard implements ChannelHandler {
       node: {
         ...nodeView,
         activeController: () => overrides.activeController ?? 1,
+        controllerTakeovers: overrides.controllerTakeovers ?? (() => 1),
         hasReplicaSelector: overrides.hasReplicaSelector ?? false,
         isFirstUnserved: (kind) => this.#unservedKinds.size < this.#unservedKinds.add(kind).size,
       },
@@ -466,6 +468,7 @@ const nodeView: Omit<NodeView, 'hasReplicaSelector' | 'isFirstUnserved'> = {
   kraftVersion: () => 1,
   metadataEndOffset: () => 0,
   activeController: () => 1,
+  controllerTakeovers: () => 1,
   tlsProblem: () => null,
   interBrokerPrincipal: null,
   isInterBrokerListener: (listener) => listener === 0,

@@ -40,6 +40,8 @@ import {
 /** Who has made a call, and what the ACLs of this node allow them. */
 export interface Caller extends ForwardingSender {
   readonly rights: Rights;
+  /** See `MakeAttempt`. */
+  readonly queued?: () => void;
 }
 
 interface ForwardingSender extends Sender {
@@ -197,8 +199,8 @@ export class ControllerLink {
       const answer = answerOf(kind, call);
       const caller = { client: call.client, apiVersion: call.apiVersion, rights, isLarge, isSuspect };
       const route = (rest: typeof body, answerRest: typeof answer): void =>
-        this.#route(call, caller, kind.request.apiKey!, answerRest, (attempted, isOverdue) =>
-          this.#attempt(kind, rest, execute, call, { ...caller, isOverdue }, attempted),
+        this.#route(call, caller, kind.request.apiKey!, answerRest, (attempted, turn) =>
+          this.#attempt(kind, rest, execute, call, { ...caller, ...turn }, attempted),
         );
       if (gate === undefined) route(body, answer);
       else gate(body, answer, route, rights, call.client?.isForwarded);
@@ -250,7 +252,10 @@ export class ControllerLink {
     if (mayForward && this.forward(kind, body as never, answered, caller)) return;
     if (mayAskControl(kind.request.apiKey!, caller.rights)) {
       const failed = (): void => attempted({ response: null, hasArrived });
-      return execute(body, (response) => attempted({ response, hasArrived }), failed, caller);
+      const isActive = this.#metadata.isActiveController;
+      execute(body, (response) => attempted({ response, hasArrived }), failed, caller);
+      if (isActive) caller.queued?.();
+      return;
     }
     // While no controller is active, the request waits for one, whose ACLs and super users may be others.
     const isFinal = !mayForward || this.#metadata.isActiveController;

@@ -15,10 +15,13 @@ export interface Attempt<Response> {
   readonly isHopeless?: boolean;
 }
 
-/** Sends a request once. If it must wait for a connection, it asks `isOverdue` before it sends. */
+/**
+ * Sends a request once. If it must wait for a connection, it asks `isOverdue` before it sends. It calls `queued` if it has
+ * handed the request to this node's own controller, which decides in the order of arrival.
+ */
 export type MakeAttempt<Response> = (
   attempted: (outcome: Attempt<Response>) => void,
-  isOverdue?: () => boolean,
+  turn?: { readonly isOverdue: () => boolean; readonly queued: () => void },
 ) => void;
 
 /**
@@ -50,6 +53,7 @@ interface OpenRequest extends ForwardedRequest<unknown> {
   isInDoubt: boolean;
   /** Number of changes that had arrived, with this one. */
   readonly changeCount: number;
+  givesWay: boolean;
 }
 
 /**
@@ -80,7 +84,13 @@ export class ForwardedRequests {
   run<Response>(forwarded: ForwardedRequest<Response>): void {
     const { waitsForTurn, givesWay } = forwarded.order;
     if (waitsForTurn || givesWay) this.#changeCount++;
-    const request = { ...forwarded, isOverdue: this.#deadline(), isInDoubt: false, changeCount: this.#changeCount };
+    const request = {
+      ...forwarded,
+      isOverdue: this.#deadline(),
+      isInDoubt: false,
+      changeCount: this.#changeCount,
+      givesWay,
+    };
     if (waitsForTurn) {
       if (this.#line.push(request) > 1) return;
       this.#beginTurn(request);
@@ -108,19 +118,25 @@ export class ForwardedRequests {
   }
 
   #try(request: OpenRequest): void {
-    request.attempt((outcome) => {
+    // The next request need not wait until this one is committed, and its logs are open.
+    const queued = (): void => {
+      request.givesWay ||= request.order.waitsForTurn;
+      this.#endTurn(request);
+    };
+    const attempted = (outcome: Attempt<unknown>): void => {
       if (isFinal(outcome)) return this.#end(request, outcome);
       request.isInDoubt ||= outcome.hasArrived;
       const end = (): void => this.#end(request, outcome);
       if (this.#isStopped) return end();
       const timer = this.#clock.schedule(RETRY_MS, () => {
         this.#waiting.delete(timer);
-        const isOvertaken = request.order.givesWay && request.changeCount < this.#changeCount;
+        const isOvertaken = request.givesWay && request.changeCount < this.#changeCount;
         if (isOvertaken || request.isOverdue()) end();
         else this.#try(request);
       });
       this.#waiting.set(timer, end);
-    }, request.isOverdue);
+    };
+    request.attempt(attempted, { isOverdue: request.isOverdue, queued });
   }
 
   #end(request: OpenRequest, { response, refusal }: Attempt<unknown>): void {

@@ -135,8 +135,8 @@ test('a request is not repeated after its machine was frozen or suspended for lo
     start(
       new ForwardedRequests(clock, TIMEOUT_MS),
       UNORDERED,
-      (attempted, isOverdue) => {
-        checks.push(isOverdue!);
+      (attempted, turn) => {
+        checks.push(turn!.isOverdue);
         attempted(arrived(null));
       },
       () => {},

@@ -11,6 +11,7 @@ import { SimNetwork } from '../ports/sim_network.ts';
 import { SimThread } from '../ports/sim_thread.ts';
 import { clientPort } from '../product.ts';
 import { ClusterScenario } from './cluster_scenario.ts';
+import { TransactionScenario } from './transaction_scenario.ts';
 
 const CREATE = { ...Call.CreateTopics, version: 7 };
 const DELETE = { ...Call.DeleteTopics, version: 5 };
@@ -45,16 +46,29 @@ test('a deletion that hangs at a frozen controller neither holds up later change
   assert.ok(truth.partitions().has('t-0'));
 });
 
-test('a creation that takes long holds up a later deletion, but no change of users', (t) => {
+test("a creation that takes long holds up no later change at the active controller's own node", (t) => {
   const machine = new SmallNode();
   const create = t.mock.method(TopicChanges.prototype, 'create', ignore);
-  const answered: string[] = [];
-  machine.connect().send(CREATE, CREATION, () => answered.push('creation'), ignore);
+  const deleted = t.mock.fn();
+  machine.connect().send(CREATE, CREATION, ignore, ignore);
   machine.runUntil(() => create.mock.callCount() > 0);
-  machine.connect().send(DELETE, DELETION, () => answered.push('deletion'), ignore);
-  machine.connect().send(ALTER_USERS, { deletions: [], upsertions: [] }, () => answered.push('users'), ignore);
-  machine.world.runFor(10_000);
-  assert.deepEqual(answered, ['users']);
+  machine.connect().send(DELETE, DELETION, deleted, ignore);
+  machine.world.runFor(1000);
+  assert.equal(deleted.mock.callCount(), 1);
+});
+
+test('a change of users does not wait behind all the creations that a broker forwards', () => {
+  using scenario = new TransactionScenario();
+  const [last, ...others] = Array.from({ length: 9 }, () => scenario.connect(2));
+  const answered: string[] = [];
+  for (const [at, connection] of others.entries()) {
+    const topics = [{ ...CREATION.topics[0]!, name: `t${at}` }];
+    connection.send(CREATE, { topics }, () => answered.push('creation'), ignore);
+  }
+  scenario.until('a topic is created', () => answered.length > 0);
+  last!.send(ALTER_USERS, { deletions: [], upsertions: [] }, () => answered.push('users'), ignore);
+  scenario.until('all are answered', () => answered.length === 9);
+  assert.equal(answered.at(-1), 'creation');
 });
 
 const ignore = (): void => {};
