@@ -78,7 +78,7 @@ async function planOnce(cluster: ClusterClient, { id, to, topics }: ResetRequest
       return { earliest: starts, latest: ends, time: atTime }[to.kind][at]!;
     }
     const committed = sourceOffsets!.get(name);
-    if (committed === undefined) throw new AdminError('not-found', `${groupPhrase(sourceId)} has no offset in ${name}`);
+    if (committed === undefined) throw missingOffset(sourceId, name);
     return to.kind === 'shift' ? committed + BigInt(to.by) : committed;
   };
 
@@ -111,6 +111,13 @@ async function planOnce(cluster: ClusterClient, { id, to, topics }: ResetRequest
   const epochs = await plannedEpochs(cluster, aboveZero, { topics: found });
   const rows = offsets.map((one) => ({ ...one, leaderEpoch: epochs.get(partitionName(one)) ?? -1 }));
   return { id, members: group?.members.length ?? 0, offsets: rows, warnings };
+}
+
+function missingOffset(id: string, partition: string): AdminError {
+  return new AdminError(
+    'not-found',
+    `${groupPhrase(id)} has no offset in ${partition}; name only the partitions that have one`,
+  );
 }
 
 /** Returns the offsets of a group, and whether some may be hidden. Rights can change at any time, so it asks before and after. */

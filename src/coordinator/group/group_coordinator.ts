@@ -1,3 +1,4 @@
+import { shortened } from '../../base/visible_text.ts';
 import { ZERO_UUID } from '../../base/uuid.ts';
 import type { GroupConfig } from '../../config/node_config.ts';
 import type { TransactionVerifier } from '../../partition/transaction_verifier.ts';
@@ -162,7 +163,7 @@ export class GroupCoordinator implements CoordinatorState<GroupRecord> {
       case 'assigned':
         return this.#replayAssigned(record);
       case 'unreadable':
-        return this.#skip(record.group);
+        return void this.#cleanup.unreadableGroups.add(record.group);
     }
   }
 
@@ -201,6 +202,7 @@ export class GroupCoordinator implements CoordinatorState<GroupRecord> {
       log.warn('a group has more members than group.max.size: some will have to leave', { group: group.id });
       this.#rebalances.begin(group, causeWithoutMember('the group is larger than group.max.size'));
     }
+    this.#warnOfUnreadableGroups();
     this.#cleanup.begin();
   }
 
@@ -266,14 +268,13 @@ export class GroupCoordinator implements CoordinatorState<GroupRecord> {
     else group.replay(record);
   }
 
-  #skip(group: string): void {
+  #warnOfUnreadableGroups(): void {
     const { unreadableGroups } = this.#cleanup;
-    const isFirst = unreadableGroups.size === 0;
-    unreadableGroups.add(group);
-    if (!isFirst) return;
+    if (unreadableGroups.size === 0) return;
     const message =
-      'records of a group have an unknown format and are skipped: its offsets stay, but restart its members';
-    this.#options.log.warn(message, { group, partition: this.#options.partition });
+      'records of groups have an unknown format and are skipped: their offsets stay, but restart their members';
+    const first = Array.from(unreadableGroups.values().take(NAMED_GROUPS_MAX), (id) => shortened(id)).join(', ');
+    this.#options.log.warn(message, { groups: unreadableGroups.size, first, partition: this.#options.partition });
   }
 
   #remove(id: string): void {
@@ -305,3 +306,5 @@ export class GroupCoordinator implements CoordinatorState<GroupRecord> {
     group.moveTo(group.members.size === 0 ? 'Empty' : 'Stable', stored.currentStateTimestamp);
   }
 }
+
+const NAMED_GROUPS_MAX = 10;

@@ -92,7 +92,12 @@ for (const [type, kinds] of Object.entries({ consumer: [8, 7, 6, 5, 16, 4, 3], s
   test(`values of a ${type} group in an unknown format are skipped with one warning`, () => {
     for (const value of [Uint8Array.of(0, 0), Uint8Array.of(0, 1, 0, 0, 0, 1, 0)]) {
       const groups = loaded(values.map(({ key }) => ({ key, value })));
-      equal(groups.lines.filter(({ message }) => message.includes('unknown format')).length, 1);
+      const warnings = groups.lines.filter(({ message }) => message.includes('unknown format'));
+      deepEqual(
+        warnings.map(({ fields }) => fields['groups']),
+        [1],
+      );
+      equal(warnings[0]!.fields['first'], GROUP);
       groups.oneMember();
     }
   });

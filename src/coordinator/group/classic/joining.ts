@@ -187,7 +187,8 @@ export class Joining {
   #joinAfter(old: AssignedGroup, request: JoinGroupRequest, client: Client, answer: Answer): void {
     const { clock, groups, records, log } = this.#options;
     const { groupId, memberId } = request;
-    // A removed member of the old group keeps its id. If epochs began anew, it could get its former one again.
+    // A removed member of the old group keeps its id. If epochs began anew, it could get its former one again. So the
+    // first rebalance gets the epoch that the old group would have begun next.
     const generation = old.comingEpoch - 1;
     // Without this record, the next coordinator would count the retention of the offsets from their commits.
     const value = {
