@@ -116,7 +116,7 @@ async function planOnce(cluster: ClusterClient, { id, to, topics }: ResetRequest
 function missingOffset(id: string, partition: string): AdminError {
   return new AdminError(
     'not-found',
-    `${groupPhrase(id)} has no offset in ${partition}; name only the partitions that have one`,
+    `${groupPhrase(id)} has no offset in ${partition}; check the group's name, or name only partitions with an offset`,
   );
 }
 

@@ -91,13 +91,11 @@ export function putInEnvelope(request: Request, host: Pick<ApiHost, 'beginRespon
 }
 
 /**
- * Whether another node has led since the first envelope of the connection. The broker may then have repeated its request
- * there, and TCP delivers this copy late. It could delete a topic that was created again.
+ * Whether another node has led since the connection began. The broker may then have repeated its request there, and TCP
+ * delivers this copy late. It could delete a topic that was created again.
  */
 function isFromFormerTerm({ origin }: Request, { node }: ApiHost): boolean {
-  const takeovers = node.controllerTakeovers();
-  origin.envelopeTakeovers ??= takeovers;
-  return origin.envelopeTakeovers !== takeovers;
+  return origin.firstTakeovers !== node.controllerTakeovers();
 }
 
 /** Whether brokers forward the API, because only the active controller can execute it. */

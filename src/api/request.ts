@@ -27,8 +27,8 @@ export interface RequestOrigin {
   readonly socket?: Pick<Socket, 'tls' | 'remotePort'>;
   /** Set by the handler of ApiVersions. */
   software?: ClientSoftware;
-  /** `controllerTakeovers()` at the first Envelope that this node has taken as the active controller. */
-  envelopeTakeovers?: number;
+  /** `controllerTakeovers()` at its first request. For a broker, that is ApiVersions. */
+  readonly firstTakeovers?: number;
   /** Set by the handler of Produce while records wait for a log. The connection is then read further ahead. */
   awaitsLog?: boolean;
   /** Until then, the connection must not move, because only this shard remembers its rejected batches or its share sessions. */

@@ -5,6 +5,7 @@ import { Call } from '../../src/calls/table.ts';
 import { codecOf } from '../../src/protocol/codec.ts';
 import { ErrorCode } from '../../src/protocol/errors.ts';
 import { fetchRequest } from '../../src/protocol/schema/01_fetch.ts';
+import { apiVersionsRequest } from '../../src/protocol/schema/18_api_versions.ts';
 import { createTopicsRequest, createTopicsResponse } from '../../src/protocol/schema/19_create_topics.ts';
 import { envelopeRequest, envelopeResponse, type EnvelopeResponse } from '../../src/protocol/schema/58_envelope.ts';
 import { simKernels } from '../simulation/ports/sim_kernels.ts';
@@ -99,11 +100,12 @@ test('a connection is closed if its envelope arrives after another node has led,
     shard.settle();
     return calls.length;
   };
-  const old = shard.connect(CONTROLLER_LISTENER);
+  const [old, greeted] = [shard.connect(CONTROLLER_LISTENER), shard.connect(CONTROLLER_LISTENER)];
+  greeted.deliver(frameOf(apiVersionsRequest, 0, 1, {}));
   deepEqual([send(old), send(old)], [1, 1]);
   takeovers = 3;
-  deepEqual([send(old), send(shard.connect(CONTROLLER_LISTENER))], [0, 1]);
-  deepEqual(shard.rejections.length, 1);
+  deepEqual([send(old), send(greeted), send(shard.connect(CONTROLLER_LISTENER))], [0, 0, 1]);
+  deepEqual(shard.rejections.length, 2);
 });
 
 test('an envelope must name the client', () => {

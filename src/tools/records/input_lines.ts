@@ -114,7 +114,7 @@ function conversionOf(head: Buffer<ArrayBuffer>): [Conversion, Buffer<ArrayBuffe
   const convert: Conversion = (chunk, isLast) => {
     try {
       const text = decoder.decode(chunk, { stream: !isLast });
-      tail = (tail + text.slice(-2)).slice(-2);
+      tail = (tail + text.slice(-3)).slice(-3);
       const isMixed = text.includes(ASCII_LINE_BREAK) || (isLast && APPENDED_LINE.test(tail));
       if (!isMixed) return Buffer.from(text);
     } catch {
@@ -125,11 +125,8 @@ function conversionOf(head: Buffer<ArrayBuffer>): [Conversion, Buffer<ArrayBuffe
   return [convert, head];
 }
 
-/**
- * The end of a line in UTF-8, read as UTF-16LE. Windows' tools append such lines to the files that PowerShell writes. Real text
- * that ends in Gurmukhi or Gujarati has such a letter or ASCII in front of it.
- */
-const APPENDED_LINE = /[^\n\u0020-\u007e\u0a00-\u0aff][\u0a00-\u0aff]$/;
+/** The end of a line in ASCII, read as UTF-16LE. Windows' tools append such lines to the files that PowerShell writes. */
+const APPENDED_LINE = /[\u2020-\u7e7e]{2}[\u0a0d\u0a20-\u0a7e]$/;
 /** CR and LF in ASCII, read in the same way. Unicode has no such character, so it counts anywhere in the input. */
 const ASCII_LINE_BREAK = '\u0a0d';
 const ADVICE = 'save text as UTF-8, and send binary data with --whole or --delimiter';
