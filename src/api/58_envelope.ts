@@ -18,7 +18,8 @@ import { apiTable, type ApiEntry } from './table.ts';
  *
  * The receiving shard opens the envelope, and then handles the request in it as one of the client whom the envelope
  * names. The sender could name anybody, so it needs ClusterAction. Only the active controller takes Kafka's APIs; the
- * broker looks for it after the error NOT_CONTROLLER. Millrace's own APIs go to other controllers too.
+ * broker looks for it after the error NOT_CONTROLLER. Millrace's own APIs go to other controllers too. The
+ * connection is closed if another controller has been active since it began.
  *
  *     served by  control, with the handler of the request inside
  *     bound      that of the request inside
@@ -58,7 +59,7 @@ export class EnvelopeHandler implements ApiHandler {
     if (verdict !== ErrorCode.NONE || !isServed) return reject(request, host, ErrorCode.UNSUPPORTED_VERSION);
     const isActive = host.node.activeController() === host.node.nodeId;
     if (!isActive && !isOwnApi(entry.key)) return reject(request, host, ErrorCode.NOT_CONTROLLER);
-    if (!isOwnApi(entry.key) && isFromFormerTerm(request, host)) return host.closeConnection(request, FORMER_TERM);
+    if (!isOwnApi(entry.key) && mayBeLate(request, host)) return host.closeConnection(request, MAY_BE_LATE);
 
     request.session = new Session(client.principal, address, client.isByToken);
     request.envelopeId = request.correlationId;
@@ -94,7 +95,7 @@ export function putInEnvelope(request: Request, host: Pick<ApiHost, 'beginRespon
  * Whether another node has led since the connection began. The broker may then have repeated its request there, and TCP
  * delivers this copy late. It could delete a topic that was created again.
  */
-function isFromFormerTerm({ origin }: Request, { node }: ApiHost): boolean {
+function mayBeLate({ origin }: Request, { node }: ApiHost): boolean {
   return origin.firstTakeovers !== node.controllerTakeovers();
 }
 
@@ -108,5 +109,5 @@ function reject(request: Request, host: ApiHost, errorCode: ErrorCode): void {
   host.complete(request);
 }
 
-const FORMER_TERM =
+const MAY_BE_LATE =
   'a forwarded request may be late, because another node has led meanwhile; its broker sends it again if it is not';

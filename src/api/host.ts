@@ -255,7 +255,7 @@ export interface NodeView {
   metadataEndOffset(): number;
   /** Node id of the active controller, or -1 if none is known. */
   activeController(): number;
-  /** How often another node has become the active controller since this node's start. */
+  /** How often the id of the active controller has changed since this node's start. A time without one does not count. */
   controllerTakeovers(): number;
   /** True if `controller.listener.names` contains the listener. */
   isControllerListener(listener: number): boolean;

@@ -66,7 +66,7 @@ export class KnownController {
     Atomics.store(this.#words, 0, nodeId);
   }
 
-  /** How often another node has become the active controller. */
+  /** How often the id has changed, not counting -1. */
   get takeovers(): number {
     return Atomics.load(this.#words, 1);
   }

@@ -357,14 +357,12 @@ export class ControllerLink {
 
   /**
    * The former leader may be unreachable. The new one must hear of this broker soon, and a client's request must not hold
-   * up those that wait for their turn. Reassignments and suspect requests hold up none, so they wait for their response.
+   * up those that wait for their turn. If the former one leads again, it accepts no Envelope on these connections.
    */
   #followLeader(): void {
     const { leaderId } = this.#metadata.leadership;
     if (leaderId < 0 || leaderId === this.#leaderId) return;
-    for (const peers of [this.#forNode, this.#forClients, this.#forLarge]) {
-      peers.abandon(this.#leaderId, 'another node leads the cluster');
-    }
+    for (const peers of this.#clients) peers.abandon(this.#leaderId, 'another node leads the cluster');
     this.#leaderId = leaderId;
   }
 

@@ -29,7 +29,7 @@ export type MakeAttempt<Response> = (
  * of a deletion could hit a new topic with the same name. A request that changes nothing needs neither.
  */
 export interface Order {
-  /** Whether it begins only when all earlier requests that wait for their turn have ended. */
+  /** Whether it begins only after all earlier requests of its line have had their turn. */
   readonly waitsForTurn: boolean;
   /** Whether it is not repeated once a later change has arrived. */
   readonly givesWay: boolean;
@@ -53,12 +53,14 @@ interface OpenRequest extends ForwardedRequest<unknown> {
   isInDoubt: boolean;
   /** Number of changes that had arrived, with this one. */
   readonly changeCount: number;
+  /** As in its order, but also true once it has passed its turn on before its end. */
   givesWay: boolean;
 }
 
 /**
  * Repeats the requests of clients while the controllers change their leader, as Apache Kafka's brokers do (KIP-590). A
- * request is repeated if it got no response, or if the response says that another controller is active.
+ * request is repeated if it got no response, or if the response says that another controller is active. Its `Order` keeps the
+ * repetition from undoing a later request.
  *
  * A repeated request can meet its own effect: the topic that it wants to create exists. Such an error would tell the
  * client that nothing has changed. The call then fails, which tells the client that the outcome is unknown.
@@ -118,7 +120,7 @@ export class ForwardedRequests {
   }
 
   #try(request: OpenRequest): void {
-    // The next request need not wait until this one is committed, and its logs are open.
+    // Committing a change and opening its logs take time, so the next request begins now. A repetition could then follow it.
     const queued = (): void => {
       request.givesWay ||= request.order.waitsForTurn;
       this.#endTurn(request);

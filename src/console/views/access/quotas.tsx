@@ -143,7 +143,8 @@ const isOfBytes = (key: string): boolean => key.endsWith('_byte_rate');
 function limitIn(key: string, text: string): number | null {
   // A stored rate can be larger than any size, and the dialog sends it back.
   if (isOfBytes(key) && !/^\d+$/.test(text)) return parseSize(text.trim().replace(/\/s$/, ''));
-  return Number.isFinite(Number(text)) ? Number(text) : null;
+  const value = Number(key === 'request_percentage' ? text.trim().replace(/%$/, '') : text);
+  return Number.isFinite(value) ? value : null;
 }
 
 function DeleteQuota({ entity, limits }: Quota): VNode {
