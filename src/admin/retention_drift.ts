@@ -63,6 +63,6 @@ const OTHER_KEYS = [
 ];
 const KEYS = [...Object.keys(AGE_KEYS), ...OTHER_KEYS];
 const ADVICE =
-  'A broker that keeps less also deletes as a follower, and consumers lose those records once it leads. If that is a mistake, ' +
+  'A broker that keeps less can delete even as a follower, and consumers lose records once it leads. If that is a mistake, ' +
   'stop it and correct its configs. That brings no records back, so if it has deleted some, remove those replicas before it ' +
   'starts, and add them afterwards';

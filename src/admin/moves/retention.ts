@@ -5,7 +5,7 @@ import type { MissingNode } from '../shapes/common.ts';
 
 /**
  * Warns of planned replicas that keep less than the present leader. A topic inherits its retention from each broker, so a
- * broker with other defaults deletes what it has copied. Leaves out hidden configs and silent brokers.
+ * broker with other defaults can delete what it has copied. Leaves out hidden configs and silent brokers.
  */
 export async function retentionWarnings(
   cluster: ClusterClient,

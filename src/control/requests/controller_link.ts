@@ -28,10 +28,10 @@ import type { ControlPorts } from '../control_ports.ts';
 import { ForwardedRequests, type Attempt, type MakeAttempt, type Order } from './forwarded_requests.ts';
 import { HeldRequests } from './held_requests.ts';
 import {
+  forbidsRepetition,
   isAtWrongController,
   sendOnBehalf,
   THIS_NODE,
-  wouldFailAgain,
   type Answered,
   type Sender,
   type SendingFailure,
@@ -245,7 +245,7 @@ export class ControllerLink {
     const hasArrived = this.#metadata.leadership.leaderId >= 0;
     const mayForward = call.forwarding !== 'never';
     const answered: Answered<Response> = (response, failure) => {
-      if (wouldFailAgain(failure)) attempted({ response: null, hasArrived, isHopeless: true });
+      if (forbidsRepetition(failure)) attempted({ response: null, hasArrived, isLast: true });
       else attempted({ response: response as never, hasArrived, refusal: this.#refusalOf(failure) });
     };
     // A decoded message can always be encoded again, but the compiler cannot prove that for a generic message.

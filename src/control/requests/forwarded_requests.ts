@@ -11,8 +11,8 @@ export interface Attempt<Response> {
   readonly hasArrived: boolean;
   /** Why the request was not executed, if another attempt would end in the same way. */
   readonly refusal?: Refusal | undefined;
-  /** Whether another attempt would get no response either. */
-  readonly isHopeless?: boolean;
+  /** Whether the request must not be repeated, although it got no response. */
+  readonly isLast?: boolean;
 }
 
 /**
@@ -169,8 +169,8 @@ export class ForwardedRequests {
   }
 }
 
-function isFinal({ response, refusal, isHopeless = false }: Attempt<unknown>): boolean {
-  return isHopeless || refusal !== undefined || (response !== null && !hasError(response, isNotController));
+function isFinal({ response, refusal, isLast = false }: Attempt<unknown>): boolean {
+  return isLast || refusal !== undefined || (response !== null && !hasError(response, isNotController));
 }
 
 function isNotController(errorCode: number): boolean {

@@ -27,7 +27,12 @@ interface RejectedEnvelope {
   readonly errorCode: number;
 }
 
-export type SendingFailure = PeerFailure | RejectedEnvelope;
+/** This node has closed the connection after a timeout, perhaps that of an earlier request. TCP can still deliver the Envelope. */
+interface StrandedEnvelope {
+  readonly failure: 'stranded envelope';
+}
+
+export type SendingFailure = PeerFailure | RejectedEnvelope | StrandedEnvelope;
 
 /** Gets the response, or null and the reason. */
 export type Answered<Response extends Fields> = (
@@ -83,7 +88,7 @@ export function sendOnBehalf<Request extends Fields, Response extends Fields>(
     // A text that was not UTF-8 has grown. Apache Kafka cannot repeat it in a response, and then sends none at all.
     if (longestBytes > STRING_BYTES_MAX) return answered(null, malformed('the request has a string that is too long'));
     peers.send(nodeId, ENVELOPE, envelopeOf(kernels, client, writer.written()), (outcome) => {
-      if ('failure' in outcome) return answered(null, outcome);
+      if ('failure' in outcome) return answered(null, outcome.failure === 'timed-out' ? STRANDED : outcome);
       const { errorCode, responseData } = outcome.response;
       if (errorCode === ErrorCode.UNSUPPORTED_VERSION) return answered(null, unsupported(apiKey));
       if (errorCode !== ErrorCode.NONE) return answered(null, { failure: 'rejected envelope', errorCode });
@@ -102,8 +107,12 @@ export function isAtWrongController(failure: SendingFailure | undefined): boolea
   return failure?.failure === 'rejected envelope' && failure.errorCode === ErrorCode.NOT_CONTROLLER;
 }
 
-/** Whether another attempt would only keep the controller busy, and fail in the same way. */
-export function wouldFailAgain(failure: SendingFailure | undefined): boolean {
+/**
+ * Whether another attempt would only keep the controller busy and fail in the same way, or could be followed by the
+ * first one. Its client would then hear of a success, and not expect the change to happen again.
+ */
+export function forbidsRepetition(failure: SendingFailure | undefined): boolean {
+  if (failure?.failure === 'stranded envelope') return true;
   return failure?.failure === 'refused' && (failure.cause === 'wrong-length' || failure.cause === 'malformed');
 }
 
@@ -122,6 +131,7 @@ function malformed(why: string): PeerFailure {
   return { failure: 'refused', why, cause: 'malformed' };
 }
 
+const STRANDED: StrandedEnvelope = { failure: 'stranded envelope' };
 const ENVELOPE = { request: envelopeRequest, response: envelopeResponse };
 /** The Envelope has the id that pairs it with its response. */
 const CORRELATION_ID = 0;

@@ -205,7 +205,7 @@ test('a request that has waited for its turn is not sent after its time, or afte
   }
 });
 
-test('neither a request that hangs nor a hopeless one keeps its turn', () => {
+test('neither a request that hangs nor one that must not be repeated keeps its turn', () => {
   const { clock, world } = new LogMachine(1);
   const requests = new ForwardedRequests(clock, TIMEOUT_MS);
   const events: string[] = [];
@@ -219,7 +219,7 @@ test('neither a request that hangs nor a hopeless one keeps its turn', () => {
     );
   run(null);
   world.runFor(TIMEOUT_MS / 2);
-  run({ response: null, hasArrived: true, isHopeless: true });
+  run({ response: null, hasArrived: true, isLast: true });
   run(arrived(responseWith(ErrorCode.NONE)));
   deepEqual(events.slice(), []);
   world.runAll();

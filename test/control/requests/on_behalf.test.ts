@@ -4,7 +4,7 @@ import { ByteReader, ByteWriter } from '../../../src/base/bytes.ts';
 import { Call } from '../../../src/calls/table.ts';
 import type { Peers } from '../../../src/client/peers.ts';
 import { ServedVersions } from '../../../src/client/served_versions.ts';
-import { sendOnBehalf, wouldFailAgain } from '../../../src/control/requests/on_behalf.ts';
+import { forbidsRepetition, sendOnBehalf } from '../../../src/control/requests/on_behalf.ts';
 import { ApiKey } from '../../../src/protocol/api_keys.ts';
 import { codecOf } from '../../../src/protocol/codec.ts';
 import { ErrorCode } from '../../../src/protocol/errors.ts';
@@ -31,7 +31,7 @@ function forward(apiVersion: number, address = CLIENT.address, name = 't', isOve
   const sender = { client: { ...CLIENT, address }, apiVersion, isOverdue: () => isOverdue };
   const topics = [{ name, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }];
   sendOnBehalf(simKernels, sender, { peers, nodeId: 1, api, body: { topics } }, (response, failure) =>
-    outcomes.push(response ?? (wouldFailAgain(failure) ? 'final' : failure!.failure)),
+    outcomes.push(response ?? (forbidsRepetition(failure) ? 'final' : failure!.failure)),
   );
   const header = new RequestHeader();
   if (outcomes.length === 0) {

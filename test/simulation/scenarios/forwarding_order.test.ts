@@ -46,6 +46,30 @@ test('a deletion that hangs at a frozen controller neither holds up later change
   assert.ok(truth.partitions().has('t-0'));
 });
 
+test('a change is not repeated after the timeout of an earlier request has closed its connection', (t) => {
+  using scenario = new TransactionScenario();
+  t.mock.method(TopicChanges.prototype, 'create', ignore);
+  const [creator, administrator] = [scenario.connect(2), scenario.connect(2)];
+  const user = {
+    name: 'a',
+    mechanism: 1,
+    iterations: 4096,
+    salt: new Uint8Array(16),
+    saltedPassword: new Uint8Array(32),
+  };
+  const codes: number[] = [];
+  creator.send(CREATE, CREATION, ignore, ignore);
+  scenario.world.runFor(20_000);
+  administrator.send(
+    ALTER_USERS,
+    { deletions: [], upsertions: [user] },
+    ({ results }) => codes.push(results[0]!.errorCode),
+    ignore,
+  );
+  scenario.until('the change is answered', () => codes.length > 0);
+  assert.deepEqual(codes, [ErrorCode.REQUEST_TIMED_OUT]);
+});
+
 test("a creation that takes long holds up no later change at the active controller's own node", (t) => {
   const machine = new SmallNode();
   const create = t.mock.method(TopicChanges.prototype, 'create', ignore);
