@@ -375,9 +375,12 @@ describe('the console of a cluster', { skip }, () => {
       ['tab=records', 'Produce', {}, 'Send'],
     ] as const;
     // The page keeps the first description, so one replacement serves all dialogs.
-    const described = ui.page.waitForResponse((one) => one.url().endsWith('/topics/twin') && one.ok());
+    // The browser can discard the body of a response at a navigation, so the test fetches it.
+    const asked = ui.page.waitForRequest('**/topics/twin');
     await ui.visit('topic?name=twin');
-    const json: unknown = await (await described).json();
+    const response = await ui.page.request.fetch(await asked);
+    const json: unknown = await response.json();
+    equal(response.status(), 200);
     await ui.page.route('**/topics/twin', (route) => route.fulfill({ json }));
     stack.defer(() => ui.page.unroute('**/topics/twin'));
     await user.expect('topic delete twin -y');
