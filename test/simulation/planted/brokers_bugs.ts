@@ -22,7 +22,7 @@ export const brokersBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  brokersBug('sessions-end-with-election', 0, 'a new controller takes all brokers for silent', /I18/, () =>
+  brokersBug('sessions-end-with-election', 3, 'a new controller takes all brokers for silent', /I18/, () =>
     replaceMethod(
       BrokerSessions.prototype,
       'restart',
@@ -32,7 +32,7 @@ export const brokersBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  brokersBug('leaders-not-elected', 2, 'a broker that returns does not lead its partitions again', /I17/, () => {
+  brokersBug('leaders-not-elected', 0, 'a broker that returns does not lead its partitions again', /I17/, () => {
     const restore = [
       replaceMethod(Registration.prototype, 'electMissingLeaders', () => () => []),
       replaceMethod(
@@ -56,7 +56,7 @@ export const brokersBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  brokersBug('replica-placed-twice', 2, 'a start does not find the logs, and places them again', /I1|I2|I3|I4/, () =>
+  brokersBug('replica-placed-twice', 0, 'a start does not find the logs, and places them again', /I1|I2|I3|I4/, () =>
     replaceMethod(FoundLogs.prototype, 'take', () => () => null),
   ),
   brokersBug('duplicates-appended', 11, 'a repeated batch is appended again', /I6/, () =>

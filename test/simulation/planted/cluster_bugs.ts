@@ -41,7 +41,7 @@ export const clusterBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  clusterBug('loss-of-leadership-ignored', 16, 'a controller stays active in later epochs', /I17|I10/, () =>
+  clusterBug('loss-of-leadership-ignored', 0, 'a controller stays active in later epochs', /I17|I10/, () =>
     replaceMethod(ActiveController.prototype, 'leaderChanged', () => () => {}),
   ),
   clusterBug('sessions-not-begun', 0, 'a new active controller accepts no brokers', /I17/, () =>

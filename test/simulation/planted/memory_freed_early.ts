@@ -6,7 +6,7 @@ export const memoryFreedEarly: PlantedBug = {
   name: 'memory-freed-early',
   title: 'the memory of a response is reused before the socket has accepted all of it',
   suite: 'node',
-  seed: 1,
+  seed: 18,
   finding: /memory freed early|I2 damaged records|malformed response/,
   plant: () =>
     replaceMethod(

@@ -87,7 +87,7 @@ export const replicationBugs: readonly PlantedBug[] = [
           },
       ),
   ),
-  replicationBug('acks-of-all-ignored', 2, 'acks=all is answered like acks=1', DATA, () =>
+  replicationBug('acks-of-all-ignored', 3, 'acks=all is answered like acks=1', DATA, () =>
     replaceMethod(
       LeaderPartition.prototype,
       'append',
@@ -97,7 +97,7 @@ export const replicationBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  replicationBug('watermark-from-log-end', 3, 'a new leader takes its whole log for committed', DATA, () =>
+  replicationBug('watermark-from-log-end', 5, 'a new leader takes its whole log for committed', DATA, () =>
     replaceMethod(
       LeaderPartition.prototype,
       'assign',
@@ -110,7 +110,7 @@ export const replicationBugs: readonly PlantedBug[] = [
   ),
   replicationBug(
     'divergence-not-noticed',
-    10,
+    7,
     'a follower claims that its last record is of the current epoch',
     /I/,
     () => {
@@ -122,10 +122,10 @@ export const replicationBugs: readonly PlantedBug[] = [
       return () => Object.defineProperty(FollowerPartition.prototype, 'lastFetchedEpoch', original);
     },
   ),
-  replicationBug('truncation-skipped', 2, 'a follower keeps records that its leader does not have', /I3|I17/, () =>
+  replicationBug('truncation-skipped', 4, 'a follower keeps records that its leader does not have', /I3|I17/, () =>
     replaceMethod(FollowerPartition.prototype, 'truncateTo', () => () => {}),
   ),
-  replicationBug('truncated-to-the-start', 15, 'a follower removes committed records too when it truncates', DATA, () =>
+  replicationBug('truncated-to-the-start', 7, 'a follower removes committed records too when it truncates', DATA, () =>
     replaceMethod(
       FollowerPartition.prototype,
       'truncateTo',
@@ -138,7 +138,7 @@ export const replicationBugs: readonly PlantedBug[] = [
   replicationBug('answers-about-isr-ignored', 5, 'a refused proposal of an ISR is never repeated', /I17/, () =>
     replaceMethod(Followers.prototype, 'answered', () => () => {}),
   ),
-  replicationBug('unclean-elections', 81, 'any replica can be elected, although the topic forbids it', DATA, () =>
+  replicationBug('unclean-elections', 20, 'any replica can be elected, although the topic forbids it', DATA, () =>
     replaceMethod(
       ImageView.prototype,
       'topicConfig',
@@ -153,22 +153,22 @@ export const replicationBugs: readonly PlantedBug[] = [
   ),
   replicationBug(
     'joining-follower-ignored',
-    7,
+    29,
     'a follower counts only when the metadata has it in the ISR',
     DATA,
     () => ignoreFollowers(({ isInSync }) => !isInSync),
   ),
   replicationBug(
     'removed-before-decided',
-    3,
+    6,
     'a slow follower counts no more before the controller has removed it',
     DATA,
     () => ignoreFollowers(({ caughtUpMs }, _all, host) => host.nowMs() - caughtUpMs > host.lagMsMax),
   ),
-  replicationBug('first-batch-overtaken', 3, "a new leader lets Java's second batch overtake the first", /^I6 /, () =>
+  replicationBug('first-batch-overtaken', 11, "a new leader lets Java's second batch overtake the first", /^I6 /, () =>
     replaceMethod(LogProducers.prototype, 'holdBack', () => () => false),
   ),
-  replicationBug('min-insync-ignored', 3, 'acks=all needs no more than the leader', DATA, () =>
+  replicationBug('min-insync-ignored', 1, 'acks=all needs no more than the leader', DATA, () =>
     replaceGetter(Followers.prototype, 'isUnderMin', () => () => false),
   ),
   replicationBug('every-stop-is-clean', 18, 'a power cut is taken for a clean stop', DATA, () =>
@@ -202,7 +202,7 @@ export const replicationBugs: readonly PlantedBug[] = [
           },
       ),
   ),
-  replicationBug('slow-for-ever', 10, 'a replica never leads again after its disk was slow', /I17/, () =>
+  replicationBug('slow-for-ever', 7, 'a replica never leads again after its disk was slow', /I17/, () =>
     replaceMethod(
       ReplicaDirectories.prototype,
       'setUnfit',

@@ -14,7 +14,7 @@ const bug = bugIn('security');
 export const securityBugs: readonly PlantedBug[] = [
   bug(
     'removed-acl-remembered',
-    5,
+    3,
     'decisions are remembered although an ACL was removed',
     /forbidden request|allowed request/,
     () =>
@@ -79,7 +79,7 @@ export const securityBugs: readonly PlantedBug[] = [
   ),
   bug(
     'quota-unnoticed',
-    0,
+    1,
     'requests skip the quotas, because the first one leaves them marked as empty',
     /quota has no effect/,
     () =>
@@ -110,7 +110,7 @@ export const securityBugs: readonly PlantedBug[] = [
   ),
   bug(
     'served-before-acls',
-    1,
+    5,
     'a controller that starts decides requests before it has the ACLs',
     /allowed request/,
     () => {

@@ -180,6 +180,8 @@ export class Episodes {
     if (node.state === 'down') node.start();
     const trap = this.#trap(node, random.pick(['read', 'sync']), UNCLEAN, 2000);
     yield* this.#outlast(trap, -random.between(800, 1500));
+    // Only on such a disk does a follower apply the retention before its leader has.
+    this.#stalls.fillDisks();
     yield* commands.configure(UNCLEAN, 'retention.ms', `${OLD_MS / 2}`);
     yield* this.#await(() => logEndOf(node, nameOf(partition)) === logEndOf(this.#node(3), nameOf(partition)));
     node.kill();

@@ -1,3 +1,4 @@
+import { DiskThrottles } from '../../../src/shared-memory/disk_throttles.ts';
 import type { ClusterNodes } from '../cluster_nodes.ts';
 import { replaceMethod } from '../planted/planted_bug.ts';
 import type { PoolCall } from '../ports/disk_pool.ts';
@@ -39,6 +40,11 @@ export class Stalls implements Disposable {
       return this.#stallMs(node, 'task', '');
     };
     this.#ends.defer(replaceMethod(SimBackground.prototype, 'stallMsOf', () => ofTask));
+  }
+
+  /** From now on, all disks count as nearly full, with a rate so high that it slows nobody down. */
+  fillDisks(): void {
+    this.#ends.defer(replaceMethod(DiskThrottles.prototype, 'bytesPerMs', () => () => 2 ** 30));
   }
 
   [Symbol.dispose](): void {

@@ -19,7 +19,7 @@ const HANGS = /^I7 a transaction hangs/;
 const COPY = /^I7 the copy/;
 
 export const transactionBugs: readonly PlantedBug[] = [
-  bug('commit-answered-early', 156, 'EndTxn is answered before its record is committed', ATOMICITY, () =>
+  bug('commit-answered-early', 20, 'EndTxn is answered before its record is committed', ATOMICITY, () =>
     replaceMethod(
       OpenTransactions.prototype,
       'write',
@@ -31,7 +31,7 @@ export const transactionBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  bug('successor-does-nothing', 4, 'a new coordinator does not take over the open transactions', HANGS, () =>
+  bug('successor-does-nothing', 1, 'a new coordinator does not take over the open transactions', HANGS, () =>
     replaceMethod(TransactionCoordinator.prototype, 'loaded', () => () => {}),
   ),
   bug('time-out-forgotten', 2, 'an ongoing transaction has no time-out', HANGS, () =>
@@ -44,7 +44,7 @@ export const transactionBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  bug('late-end-accepted', 9, 'in version 2, an EndTxn of the epoch before ends the next transaction', ATOMICITY, () =>
+  bug('late-end-accepted', 38, 'in version 2, an EndTxn of the epoch before ends the next transaction', ATOMICITY, () =>
     changeDecisions((decide) => (current, at) => {
       const decision = decide(current, at);
       if (decision.kind !== 'answer' || current?.phase !== 'Ongoing' || current.version < 2) return decision;
@@ -53,7 +53,7 @@ export const transactionBugs: readonly PlantedBug[] = [
       return write({ ...earlier.next, producerEpoch: current.producerEpoch + 1 });
     }),
   ),
-  bug('zombie-not-fenced', 2, 'the coordinator takes any older epoch for the current one', /^I7 a zombie/, () =>
+  bug('zombie-not-fenced', 12, 'the coordinator takes any older epoch for the current one', /^I7 a zombie/, () =>
     changeDecisions((decide) => (current, at) => {
       const decision = decide(current, at);
       if (current === undefined || decision.kind !== 'answer' || decision.errorCode === ErrorCode.NONE) return decision;
@@ -68,7 +68,7 @@ export const transactionBugs: readonly PlantedBug[] = [
       return write({ ...decision.next, nextProducerId: -1n });
     }),
   ),
-  bug('marker-not-repeated', 15, 'a marker that a partition has rejected counts as written', HANGS, () =>
+  bug('marker-not-repeated', 33, 'a marker that a partition has rejected counts as written', HANGS, () =>
     replaceMethod(
       Attempt.prototype,
       'read',
@@ -78,7 +78,7 @@ export const transactionBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  bug('fenced-producer-verified', 5, 'the coordinator confirms the partitions of a fenced producer', HANGS, () =>
+  bug('fenced-producer-verified', 4, 'the coordinator confirms the partitions of a fenced producer', HANGS, () =>
     changeDecisions((decide) => (current, at) => {
       const decision = decide(current, at);
       if (current === undefined || decision.kind !== 'answer') return decision;
