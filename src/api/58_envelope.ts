@@ -18,8 +18,8 @@ import { apiTable, type ApiEntry } from './table.ts';
  *
  * The receiving shard opens the envelope, and then handles the request in it as one of the client whom the envelope
  * names. The sender could name anybody, so it needs ClusterAction. Only the active controller takes Kafka's APIs; the
- * broker looks for it after the error NOT_CONTROLLER. Millrace's own APIs go to other controllers too. The
- * connection is closed if another controller has been active since it began.
+ * broker looks for it after the error NOT_CONTROLLER. Millrace's own APIs go to other controllers too. For
+ * Kafka's APIs, the connection is closed if another controller has been active since it began.
  *
  *     served by  control, with the handler of the request inside
  *     bound      that of the request inside

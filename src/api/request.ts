@@ -27,7 +27,7 @@ export interface RequestOrigin {
   readonly socket?: Pick<Socket, 'tls' | 'remotePort'>;
   /** Set by the handler of ApiVersions. */
   software?: ClientSoftware;
-  /** `controllerTakeovers()` at its first request. For a broker, that is ApiVersions. */
+  /** `controllerTakeovers()` at the connection's first request. For a broker, that is ApiVersions. */
   readonly firstTakeovers?: number;
   /** Set by the handler of Produce while records wait for a log. The connection is then read further ahead. */
   awaitsLog?: boolean;

@@ -59,8 +59,8 @@ interface OpenRequest extends ForwardedRequest<unknown> {
 
 /**
  * Repeats the requests of clients while the controllers change their leader, as Apache Kafka's brokers do (KIP-590). A
- * request is repeated if it got no response, or if the response says that another controller is active. Its `Order` keeps the
- * repetition from undoing a later request.
+ * request is repeated if its connection has ended, or if the response says that another controller is active. Its
+ * `Order` keeps the repetition from undoing a later request.
  *
  * A repeated request can meet its own effect: the topic that it wants to create exists. Such an error would tell the
  * client that nothing has changed. The call then fails, which tells the client that the outcome is unknown.

@@ -108,8 +108,8 @@ export function isAtWrongController(failure: SendingFailure | undefined): boolea
 }
 
 /**
- * Whether another attempt would only keep the controller busy and fail in the same way, or could be followed by the
- * first one. Its client would then hear of a success, and not expect the change to happen again.
+ * Whether the request must not be sent again. A stranded copy could still arrive after the repetition has succeeded. A
+ * response that is malformed or too long would only come again.
  */
 export function forbidsRepetition(failure: SendingFailure | undefined): boolean {
   if (failure?.failure === 'stranded envelope') return true;
