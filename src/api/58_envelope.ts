@@ -18,8 +18,8 @@ import { apiTable, type ApiEntry } from './table.ts';
  *
  * The receiving shard opens the envelope, and then handles the request in it as one of the client whom the envelope
  * names. The sender could name anybody, so it needs ClusterAction. Only the active controller takes Kafka's APIs; the
- * broker looks for it after the error NOT_CONTROLLER. Millrace's own APIs go to other controllers too. For
- * Kafka's APIs, the connection is closed if another controller has been active since it began.
+ * broker looks for it after the error NOT_CONTROLLER. If one of them may be late, the connection is closed. Millrace's
+ * own APIs go to other controllers too.
  *
  *     served by  control, with the handler of the request inside
  *     bound      that of the request inside
@@ -92,11 +92,11 @@ export function putInEnvelope(request: Request, host: Pick<ApiHost, 'beginRespon
 }
 
 /**
- * Whether another node has led since the connection began. The broker may then have repeated its request there, and TCP
- * delivers this copy late. It could delete a topic that was created again.
+ * Whether another node has led since the connection's first request. The broker may then have repeated this request
+ * there, and TCP delivers this copy late. It could delete a topic that was created again.
  */
 function mayBeLate({ origin }: Request, { node }: ApiHost): boolean {
-  return origin.firstTakeovers !== node.controllerTakeovers();
+  return origin.takeoversAtFirstRequest !== node.controllerTakeovers();
 }
 
 /** Whether brokers forward the API, because only the active controller can execute it. */
@@ -110,4 +110,4 @@ function reject(request: Request, host: ApiHost, errorCode: ErrorCode): void {
 }
 
 const MAY_BE_LATE =
-  'a forwarded request may be late, because another node has led meanwhile; its broker sends it again if it is not';
+  'a forwarded request may be late, because another node has led meanwhile; its broker repeats it if it still waits';

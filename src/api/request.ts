@@ -28,7 +28,7 @@ export interface RequestOrigin {
   /** Set by the handler of ApiVersions. */
   software?: ClientSoftware;
   /** `controllerTakeovers()` at the connection's first request. For a broker, that is ApiVersions. */
-  readonly firstTakeovers?: number;
+  readonly takeoversAtFirstRequest?: number;
   /** Set by the handler of Produce while records wait for a log. The connection is then read further ahead. */
   awaitsLog?: boolean;
   /** Until then, the connection must not move, because only this shard remembers its rejected batches or its share sessions. */

@@ -75,9 +75,7 @@ export class MetadataFollower {
     const { version } = this.#publishedOffset;
     // It is read first, so that it is not above the committed end.
     const newest = this.#thread === null ? this.#publishedOffset.newestStart() : null;
-    const published = this.#published();
-    if (published === null) return null;
-    const { announcement, committed, start } = published;
+    const { announcement, committed, start } = this.#published();
     if (start !== null) {
       let problem = this.#follow(announcement, start, changes) ?? this.#reader.readTo(committed, changes);
       if (problem !== null && (newest?.snapshot?.endOffset ?? -1) >= this.endOffset) {
@@ -96,14 +94,11 @@ export class MetadataFollower {
     this.#reader.close();
   }
 
-  /**
-   * Returns null to a shard while control is storing, because control wakes it afterwards. Any other reader waits for these few
-   * stores: it reads only when asked, so its image can be days old.
-   */
-  #published(): PublishedMetadata | null {
+  /** Waits while control is storing, which takes a few stores. The caller would otherwise go on with an old image. */
+  #published(): PublishedMetadata {
     for (;;) {
       const published = this.#publishedOffset.published();
-      if (published !== null || this.#thread !== null) return published;
+      if (published !== null) return published;
     }
   }
 

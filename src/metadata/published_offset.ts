@@ -149,7 +149,7 @@ export class PublishedOffset {
     Atomics.store(this.#words, APPLYING, 0);
   }
 
-  /** Returns what control has published, or null while control is storing it. Control wakes the shards afterwards. */
+  /** Returns what control has published, or null while control is storing it. */
   published(): PublishedMetadata | null {
     const words = this.#words;
     const before = Atomics.load(words, CONTROL);

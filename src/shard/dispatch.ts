@@ -201,7 +201,9 @@ export class Dispatcher {
       }
       connection.frames.shift();
       this.#connections.begun(connection);
-      if (connection.firstTakeovers < 0) connection.firstTakeovers = this.#requests.node.controllerTakeovers();
+      if (connection.takeoversAtFirstRequest < 0) {
+        connection.takeoversAtFirstRequest = this.#requests.node.controllerTakeovers();
+      }
       if (apiKey === ApiKey.Fetch || apiKey === ApiKey.ListOffsets) this.sendChanges();
       if (isLogin) this.#loginWork.beginRequest();
       this.#begin(connection, request, place, length, isProduce);

@@ -263,6 +263,8 @@ export class Shard implements ChannelHandler {
     if (memory.stop.isStopping()) return;
 
     memory.stage.enter(RINGS);
+    // A later message waits for the next turn, because its sender may know newer metadata than is applied here.
+    memory.mark();
     if (this.#metadata.isBehind) this.#applyMetadata();
     const drained = memory.drain(RING_BUDGET, this);
     memory.counters.add(counter.ringMessages, drained);

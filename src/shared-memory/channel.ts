@@ -163,6 +163,11 @@ export class Channel {
     if (this.#writer.publish()) this.#doorbell.ring(this.peer);
   }
 
+  /** Limits the next `drain` to the messages that the peer has published by now. */
+  mark(): void {
+    this.#reader.mark();
+  }
+
   /**
    * Hands up to `budget` messages to the handler and returns their number. The handler may send and answer on any
    * channel, but must not drain one.

@@ -169,6 +169,8 @@ export class RingReader {
   #head: number;
   #refunded: number;
   #draining = false;
+  /** The tail at which the next `drain` stops, if `mark` has set one. */
+  #markedTail: number | null = null;
 
   constructor(place: RingPlace) {
     this.#words = ringWords(place);
@@ -183,13 +185,19 @@ export class RingReader {
     return Atomics.load(this.#words, tailWord) === this.#head;
   }
 
+  /** Limits the next `drain` to the messages that are published now. */
+  mark(): void {
+    this.#markedTail = Atomics.load(this.#words, tailWord);
+  }
+
   /**
    * Hands up to `budget` messages to the handler, oldest first, then frees their bytes for the producer. Returns the
    * number of messages. The handler must not call it.
    */
   drain(budget: number, handler: RingHandler): number {
     assert(!this.#draining, 'a ring is not drained from inside its handler');
-    const tail = Atomics.load(this.#words, tailWord);
+    const tail = this.#markedTail ?? Atomics.load(this.#words, tailWord);
+    this.#markedTail = null;
     if (tail === this.#head) return 0;
     this.#draining = true;
     let count = 0;

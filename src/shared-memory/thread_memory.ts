@@ -119,6 +119,11 @@ export class ThreadMemory {
     return new IndexTailWriter(this.#indexTails, this.table.logNumberOf(slot));
   }
 
+  /** Limits the next `drain` to the messages that the peers have published by now. */
+  mark(): void {
+    for (const channel of this.#channels) channel.mark();
+  }
+
   /** Hands up to `budget` messages from each peer to the handler. Returns the total number of messages. */
   drain(budget: number, handler: ChannelHandler): number {
     const count = this.#channels.length;

@@ -70,6 +70,23 @@ suite('ring', () => {
     );
   });
 
+  test('a message that is published after a mark waits for the drain after the next', () => {
+    const { writer, reader } = makeRing(128);
+    const seen: number[] = [];
+    const handler = { message: (_kind: number, correlation: number) => void seen.push(correlation) };
+    const send = (correlation: number): void => {
+      writer.begin(0, correlation, 0, 0);
+      writer.publish();
+    };
+    send(1);
+    reader.mark();
+    send(2);
+    reader.drain(10, handler);
+    assert.deepEqual([seen, reader.isEmpty()], [[1], false]);
+    reader.drain(10, handler);
+    assert.deepEqual(seen, [1, 2]);
+  });
+
   test('a full ring refuses messages until the consumer has freed bytes', () => {
     const { writer, reader } = makeRing(128);
     const ignore = { message: () => {} };

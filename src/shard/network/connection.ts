@@ -79,7 +79,7 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
   /** True once `LateRequests` has seen a change of this connection. */
   hasSentChange = false;
   /** See `RequestOrigin`. -1 before the first request. */
-  firstTakeovers = -1;
+  takeoversAtFirstRequest = -1;
   /** True during `readAhead`. */
   isReadingAhead = false;
   /** True while a long queue from `readAhead` drains. Reading goes on, because a pause would cause another `readAhead`. */
