@@ -52,7 +52,7 @@ async function planOnce(cluster: ClusterClient, { id, to, topics }: ResetRequest
   const found = await agreedTopics(cluster, names, 0);
   const partitions = choices === undefined ? positioned : partitionsOfChoices(found, choices);
   if (partitions.length === 0) {
-    const advice = isRelative ? '' : '; name the topics in which to set them';
+    const advice = isRelative ? '' : '; check its name, or name the topics in which to set them';
     const where = isPartial ? ' in the topics that you may describe' : '';
     throw new AdminError('not-found', `${groupPhrase(sourceId)} has no offsets${where}${advice}`);
   }
@@ -104,6 +104,11 @@ async function planOnce(cluster: ClusterClient, { id, to, topics }: ResetRequest
   });
   const warnings: string[] = [];
   if (isPartial) warnings.push(`this leaves out any offsets of group ${sourceId} in topics that you may not describe`);
+  if (group?.type === 'streams') {
+    warnings.push(
+      'this leaves the state of the streams application as it is, so records that it reads again count twice',
+    );
+  }
   if (topics === undefined) warnings.push(...scopeWarnings(to, own, offsets));
   warnings.push(...cutWarnings(offsets, ownCuts, cuts));
   warnings.push(...beyondEndWarnings(offsets, sourceOffsets!));

@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { ClusterClient } from '../../src/admin/cluster_client.ts';
 import { planReset } from '../../src/admin/group_reset.ts';
 import type { ResetRequest } from '../../src/admin/shapes/groups.ts';
+import { ApiKey } from '../../src/protocol/api_keys.ts';
 import { ErrorCode } from '../../src/protocol/errors.ts';
 import type { Message } from '../../src/protocol/schema_language.ts';
 
@@ -106,6 +107,18 @@ test('a plan does not claim that a group has no offsets if they may be hidden', 
   const metadataAt = () => ({ topics: [{ errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, partitions: [] }] });
   await rejects(planReset(clusterOf(-1n, -1), request), /has no offsets$/);
   await rejects(planReset(Object.assign(clusterOf(-1n, -1), { metadataAt }), request), /that you may describe$/);
+});
+
+test('a plan for a streams group warns that the state of the application stays', async () => {
+  const cluster = clusterOf(5n, -1);
+  const original = cluster.ask.bind(cluster);
+  const group = { groupId: 'g', errorCode: 0, groupState: 'Empty', members: [], topology: null };
+  const ask: typeof original = (nodeId, api, body) =>
+    api.request.name === 'StreamsGroupDescribeRequest'
+      ? Promise.resolve({ groups: [group] } as never)
+      : original(nodeId, api, body);
+  Object.assign(cluster, { ask, versionsOf: () => ({ lists: (key: number) => key === ApiKey.StreamsGroupDescribe }) });
+  match((await planReset(cluster, { id: 'g', to: { kind: 'earliest' } })).warnings.join(), /count twice/);
 });
 
 test('a plan warns if the user loses a right just before the offsets are fetched', async () => {
