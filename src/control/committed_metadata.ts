@@ -101,7 +101,7 @@ export class CommittedMetadata {
 
   /** Stops the shards from reading, before the files of the log are replaced. `follow` lets them continue. */
   suspend(): void {
-    this.#options.publishedOffset.withdraw();
+    this.#options.publishedOffset.withdrawStart();
   }
 
   close(): void {

@@ -94,7 +94,7 @@ export class MetadataFollower {
     this.#reader.close();
   }
 
-  /** Waits while control is storing, which takes a few stores. The caller would otherwise go on with an old image. */
+  /** Tries again while control is storing, which takes a few instructions. The caller would otherwise go on with an old image. */
   #published(): PublishedMetadata {
     for (;;) {
       const published = this.#publishedOffset.published();

@@ -132,7 +132,7 @@ export class PublishedOffset {
    * Withdraws the announced start. Called by control only, before it replaces files that threads may be reading. A
    * thread that misses such a file then waits for the next announcement.
    */
-  withdraw(): void {
+  withdrawStart(): void {
     this.#store(CONTROL, () => Atomics.store(this.#words, ANNOUNCEMENT, 0));
   }
 

@@ -56,7 +56,7 @@ test('a node is out of touch while a snapshot replaces records that its HTTP thr
   const { node, log, published, readEnd } = nodeBehind();
   equal(node.isOutOfTouch, false);
 
-  const start = log.replace(() => published.withdraw());
+  const start = log.replace(() => published.withdrawStart());
   await Promise.resolve();
   equal(node.metadataEnd, readEnd);
   equal(node.isOutOfTouch, true);

@@ -102,7 +102,7 @@ class FollowingNode {
   }
 
   replace(): void {
-    const start = this.log.replace(() => this.publishedOffset.withdraw());
+    const start = this.log.replace(() => this.publishedOffset.withdrawStart());
     this.publishedOffset.announce(start, this.log.committed);
   }
 }
@@ -294,7 +294,7 @@ test('an image is not current if the start was withdrawn before it read the last
   follower.catchUp(new NotedChanges());
   node.log.nameVoters();
   node.fetch(false);
-  node.publishedOffset.withdraw();
+  node.publishedOffset.withdrawStart();
   follower.catchUp(new NotedChanges());
   assert.equal(follower.isCurrent, false);
   node.replace();

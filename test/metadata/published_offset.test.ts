@@ -38,7 +38,7 @@ test('a withdrawn start is not published, and the next announcement has another 
   const start = { snapshot: null, segmentBaseOffset: 0, segmentPosition: 0 };
   publishedOffset.announce(start, 5);
   const { announcement, version } = publishedOffset;
-  publishedOffset.withdraw();
+  publishedOffset.withdrawStart();
   assert.equal(publishedOffset.published()?.start, null);
   assert.notEqual(publishedOffset.version, version);
   publishedOffset.announce(start, 5);
@@ -59,7 +59,7 @@ test('no interleaving mixes two announcements, or one with the committed end of 
       () => {
         const publishedOffset = new PublishedOffset(memory);
         publishedOffset.announce(startAt(1), 1);
-        publishedOffset.withdraw();
+        publishedOffset.withdrawStart();
         publishedOffset.announce(startAt(2), 2);
         publishedOffset.advance(9);
       },
