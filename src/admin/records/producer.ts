@@ -102,6 +102,10 @@ export class Producer implements Disposable {
     return this.#throttledUntilMs;
   }
 
+  get partitionCount(): number {
+    return this.#queues.length;
+  }
+
   get acknowledged(): number {
     return this.#queues.reduce((sum, { delivery }) => sum + delivery.records, 0);
   }

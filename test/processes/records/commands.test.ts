@@ -111,6 +111,12 @@ describe('produce', { timeout: hangLimitMs }, () => {
     deepEqual(sorted(await consume('ours -e -f %k@%p\\n')), sorted(await consume('theirs -e -f %k@%p\\n')));
   });
 
+  test('warns that the stored records of several partitions need not be the first', async () => {
+    await client.createTopic('gaps', 2, { 'max.message.bytes': '1000' });
+    const input = `${numberedLines(5)}${'x'.repeat(1000)}\n`;
+    match(await run('produce gaps', { input }).failure(), /5 acknowledged\.\n.* need not be the first of the input/);
+  });
+
   test('splits batches for a small limit, and stops at a record that is too large', async () => {
     await client.createTopic('small', 1, { 'max.message.bytes': '1000' });
     const input = `${numberedLines(500)}${'x'.repeat(1000)}\nlater\n`;
