@@ -104,11 +104,7 @@ async function planOnce(cluster: ClusterClient, { id, to, topics }: ResetRequest
   });
   const warnings: string[] = [];
   if (isPartial) warnings.push(`this leaves out any offsets of group ${sourceId} in topics that you may not describe`);
-  if (group?.type === 'streams') {
-    warnings.push(
-      'this leaves the state of the streams application as it is, so records that it reads again count twice',
-    );
-  }
+  if (group?.type === 'streams') warnings.push(STATE_STAYS);
   if (topics === undefined) warnings.push(...scopeWarnings(to, own, offsets));
   warnings.push(...cutWarnings(offsets, ownCuts, cuts));
   warnings.push(...beyondEndWarnings(offsets, sourceOffsets!));
@@ -227,3 +223,6 @@ export function partitionsOfChoices(
   if (chosen.length === 0) throw new AdminError('invalid', 'choose at least one partition');
   return chosen.sort(comparePartitions);
 }
+
+const STATE_STAYS =
+  'this leaves the state of the streams application as it is, so records that it reads again count twice';

@@ -404,7 +404,7 @@ export class Joiner {
       return `Waits until a majority of the ${this.#seeds.length} seeds is ready to form a cluster`;
     }
     return survey.ownSeed === null
-      ? 'This node is none of the seeds, so it waits until they have formed a cluster'
+      ? 'This node has not found itself among the seeds, so it waits until they have formed a cluster'
       : `Waits until ${this.#seeds[0]} has formed a cluster`;
   }
 

@@ -130,7 +130,8 @@ export class LogRetention {
     if (why === null) return;
     replica.hasReportedTimestamps = true;
     const { topic, partition } = replica.identity;
-    const remedy = "correct the producers or the brokers' clocks, or set message.timestamp.type=LogAppendTime";
+    const remedy =
+      "check the brokers' clocks; if they are right, correct the producers or set message.timestamp.type=LogAppendTime";
     this.#log.warn('the timestamps of a partition defeat retention.ms', { topic, partition, why, remedy });
   }
 }

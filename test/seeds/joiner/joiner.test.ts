@@ -128,7 +128,7 @@ suite('forming a cluster', () => {
         new Joiner(ports, optionsOf(Number(host.at(-1)) - 1, seeds)).probed(request);
       const effects = node.run(60_000);
       assert.ok(effects.every(({ kind }) => kind === 'waiting'));
-      const why = number === 1 ? /until 10\.0\.0\.1:9093 has formed a cluster/ : /This node is none of the seeds/;
+      const why = number === 1 ? /until 10\.0\.0\.1:9093 has formed a cluster/ : /has not found itself among the seeds/;
       assert.match(JSON.stringify(effects[0]), why);
     }
   });
