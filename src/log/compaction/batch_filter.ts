@@ -11,6 +11,7 @@ import {
   CODEC_NONE,
   CODEC_ZSTD,
   codecOf,
+  CONTROL_BIT,
   DELETE_HORIZON_BIT,
   hasDeleteHorizon,
   isControl,
@@ -258,17 +259,18 @@ export class BatchFilter {
    *
    * A header that stays only for its epoch or its horizon loses its transactional flag. Another replica may have
    * removed the marker, so a copy that continues from that replica would otherwise keep the transaction open for ever.
+   * A marker that Apache Kafka has emptied becomes such a plain header too, because kafka-python cannot read past it.
    */
   #empty(view: DataView, at: number): BatchFate {
     const isNeeded = this.#isLastProducerBatch(view, at) || lastOffsetOf(view, at) + 1 === this.#choice.lastSegmentEnd;
     const keepsHorizon = this.#isLastExpired(view, at);
     if (!isNeeded && !keepsHorizon && !this.#beginsEpoch) return 'removed';
     const leavesTransaction = !isNeeded && isTransactional(view, at);
-    if (isControl(view, at) || (recordCountOf(view, at) === 0 && !leavesTransaction)) return 'same';
+    if (recordCountOf(view, at) === 0 ? !leavesTransaction : isControl(view, at)) return 'same';
     const output = this.output.clear();
     this.#putHeader(view, at, attributesOf(view, at) & ~(CODEC_MASK | (keepsHorizon ? 0 : DELETE_HORIZON_BIT)));
     if (leavesTransaction) {
-      output.view.setInt16(ATTRIBUTES_AT, attributesOf(output.view, 0) & ~TRANSACTIONAL_BIT);
+      output.view.setInt16(ATTRIBUTES_AT, attributesOf(output.view, 0) & ~(TRANSACTIONAL_BIT | CONTROL_BIT));
       // The producer's id, epoch and sequence number become -1.
       output.bytes.fill(0xff, PRODUCER_ID_AT, RECORD_COUNT_AT);
     }

@@ -1,11 +1,22 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { viewOf } from '../../../src/base/bytes.ts';
-import { patchCrc, RECORDS_AT } from '../../../src/protocol/record_batch.ts';
+import { isControl, patchCrc, RECORDS_AT } from '../../../src/protocol/record_batch.ts';
 import { simKernels } from '../../simulation/ports/sim_kernels.ts';
 import { LogMachine, readAll } from '../log_machine.ts';
 import { writeMarker, writeRecord } from '../transaction_writes.ts';
 import { append, compact, decodeBatches, encodeModelBatch, plainBatch, planAll } from './compaction_machine.ts';
+
+/** Returns a marker without its record, as the cleaner of Apache Kafka leaves it. */
+function emptied(marker: Uint8Array, offset: number): Uint8Array {
+  const header = marker.slice(0, RECORDS_AT);
+  const view = viewOf(header);
+  view.setBigInt64(0, BigInt(offset));
+  view.setInt32(8, RECORDS_AT - 12);
+  view.setInt32(57, 0);
+  patchCrc(view, header, 0, simKernels);
+  return header;
+}
 
 /** Writes a value, its tombstone at 1, an aborted record, its marker at 3, an emptied marker at 4, and a value. */
 function withDeletions() {
@@ -19,13 +30,7 @@ function withDeletions() {
   put('a', 'old');
   put('a', null);
   writeRecord(machine, log, 7);
-  const emptied = writeMarker(machine, log, 7, true).slice(0, RECORDS_AT);
-  const view = viewOf(emptied);
-  view.setBigInt64(0, 4n);
-  view.setInt32(8, RECORDS_AT - 12);
-  view.setInt32(57, 0);
-  patchCrc(view, emptied, 0, simKernels);
-  append(machine, log, [emptied]);
+  append(machine, log, [emptied(writeMarker(machine, log, 7, true), 4)]);
   put('b', 'last');
   assert.equal(log.roll(), null);
   const run = (nowMs: number, keepsDeletions: boolean) => {
@@ -90,6 +95,24 @@ test('I7: a header that stays only for its leader epoch opens no transaction in 
   assert.deepEqual(copyHeader(), { producers: 1, stableEnd: 0 }, 'the last batch of a producer keeps its fields');
   log.producers.state.clear(log.logEndOffset);
   assert.deepEqual(copyHeader(), { producers: 0, stableEnd: 1 });
+});
+
+test('an emptied marker that stays only for its leader epoch is no marker any more', () => {
+  const source = new LogMachine(2);
+  const marker = writeMarker(source, source.open({ gapsAllowed: true }), 7, false);
+  const machine = new LogMachine(1);
+  const log = machine.open({ gapsAllowed: true });
+  const records = [{ offset: 1, key: 'a', value: 'value', timestamp: 1000 }];
+  append(machine, log, [emptied(marker, 0)]);
+  append(machine, log, [encodeModelBatch({ ...plainBatch, baseOffset: 1, lastOffset: 1, records })]);
+  assert.equal(log.roll(), null);
+  compact(machine, log, planAll(machine, log, -1, { latestLeaderEpoch: 1, lastProducerBatches: [] })!);
+  const bytes = readAll(machine, machine.reader(), 0);
+  assert.deepEqual(
+    decodeBatches(bytes).map(({ baseOffset }) => baseOffset),
+    [0, 1],
+  );
+  assert.equal(isControl(viewOf(bytes), 0), false);
 });
 
 test('I7: a header that stays only for its expired tombstones opens no transaction in a copy of the log', () => {
