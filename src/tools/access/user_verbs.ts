@@ -31,6 +31,7 @@ export function addUserVerbs(noun: Command, context: CommandContext): void {
   );
 
   const replace = noun.command('set-password <name>').description('replace the password of a user');
+  replace.addHelpText('after', REPLACE_HELP);
   addPasswordOptions(replace).action((name: string, options: Options) =>
     withCluster(options, context, async (cluster, { output }) => {
       await beforeChange(existingUser(cluster, name), PERMISSION);
@@ -76,3 +77,7 @@ const COLUMNS: readonly Column<ScramUser>[] = [
   ['mechanisms', ({ credentials }) => credentials.map(({ mechanism }) => mechanism)],
   ['iterations', ({ credentials }) => credentials.map(({ iterations }) => iterations)],
 ];
+
+const REPLACE_HELP = `
+If nodes log in as this user, they can open no connection until you restart them with the new password.
+`;
