@@ -102,8 +102,9 @@ export class Producer implements Disposable {
     return this.#throttledUntilMs;
   }
 
-  get partitionCount(): number {
-    return this.#queues.length;
+  /** The number of partitions that have got records, acknowledged or not. */
+  get usedPartitions(): number {
+    return this.#queues.filter(({ delivery, batches }) => delivery.records > 0 || batches.length > 0).length;
   }
 
   get acknowledged(): number {

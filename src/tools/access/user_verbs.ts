@@ -79,5 +79,6 @@ const COLUMNS: readonly Column<ScramUser>[] = [
 ];
 
 const REPLACE_HELP = `
-If nodes log in as this user, they can open no connection until you restart them with the new password.
+If nodes log in as this user, writes can stall until you have restarted them all with the new password.
+docs/links.md has a way without that.
 `;

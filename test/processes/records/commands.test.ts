@@ -113,8 +113,9 @@ describe('produce', { timeout: hangLimitMs }, () => {
 
   test('warns that the stored records of several partitions need not be the first', async () => {
     await client.createTopic('gaps', 2, { 'max.message.bytes': '1000' });
-    const input = `${numberedLines(5)}${'x'.repeat(1000)}\n`;
-    match(await run('produce gaps', { input }).failure(), /5 acknowledged\.\n.* need not be the first of the input/);
+    const input = `a:1\nb:2\nc:3\nd:4\ne:${'x'.repeat(1000)}\n`;
+    match(await run('produce gaps -K :', { input }).failure(), /4 acknowledged\.\n.* need not be the first/);
+    match(await run('produce gaps -K : -p 0', { input }).failure(), /4 acknowledged\.\s*$/);
   });
 
   test('splits batches for a small limit, and stops at a record that is too large', async () => {

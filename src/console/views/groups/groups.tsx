@@ -63,7 +63,7 @@ export function NoGroups({ topic = 'orders' }: { topic?: string }): VNode {
   return (
     <Empty title="No groups to show">
       <MayBeHidden noun="groups" />
-      A group appears when a consumer joins it:
+      A group appears when a consumer joins it, and under a topic once it commits an offset there:
       <Command line={{ verb: 'consume', operands: [topic], options: { group: 'readers' } }} />
     </Empty>
   );
