@@ -53,6 +53,15 @@ export class EmbeddedProtocol {
     return { member, owned: this.#byTopicId(ownedPartitions) };
   }
 
+  /** Returns the first partitions that one of these lists. franz-go lists its own only under a cooperative strategy. */
+  findOwned(protocols: MemberFacts['protocols']): Partitions {
+    for (const { metadata } of protocols) {
+      const listed = this.#decode(consumerProtocolSubscription, metadata)?.ownedPartitions ?? [];
+      if (listed.length > 0) return this.#byTopicId(listed);
+    }
+    return NO_PARTITIONS;
+  }
+
   /** Returns null if the bytes are no assignment. A member that has not got one yet has no bytes. */
   readAssignment(bytes: Uint8Array): { readonly partitions: Partitions; readonly hasUserData: boolean } | null {
     if (bytes.length === 0) return { partitions: NO_PARTITIONS, hasUserData: false };

@@ -25,6 +25,8 @@ export class Classic {
   generation = -1;
   owned: readonly number[] = [];
   strategies = ['range'];
+  /** The strategies under which it lists no partitions. */
+  eager: string[] = [];
   protocol = 'range';
   readonly #instanceId: string | null;
 
@@ -34,7 +36,10 @@ export class Classic {
   }
 
   join(version = 9): ReturnType<GroupMachine['join']> {
-    const protocols = this.strategies.map((name) => ({ name, metadata: owning(this.owned) }));
+    const protocols = this.strategies.map((name) => ({
+      name,
+      metadata: owning(this.eager.includes(name) ? [] : this.owned),
+    }));
     const asked = this.groups.join({ memberId: this.id, groupInstanceId: this.#instanceId, protocols }, version);
     const { answer } = asked;
     if (answer === null) return asked;
