@@ -463,6 +463,15 @@ export class LeaderPartition implements IsrProposer, TransactionLeader {
     return this.#config.acknowledgesDurable ? log.recoveryPoint < log.logEndOffset : log.isFlushDueByMessages;
   }
 
+  /**
+   * The offset at which appends wait for a sync that control does not watch: one for `flush.messages`, or the one that
+   * undoes a refused write. Otherwise -1.
+   */
+  get offsetOfUnwatchedSync(): number {
+    const isWaiting = this.log.isCommitting || (this.#isSyncing && !this.#config.acknowledgesDurable);
+    return isWaiting ? this.#settledOffset : -1;
+  }
+
   /** Starts the sync that appends are waiting for, if an earlier one was postponed. */
   retrySync(): void {
     const isWaiting = this.#settledOffset < this.log.logEndOffset && !this.#isSyncing;

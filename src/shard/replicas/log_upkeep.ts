@@ -120,7 +120,7 @@ export class LogUpkeep {
     if (error?.isTransient !== true || nowMs < this.#nextWarningMs) return;
     this.#nextWarningMs = nowMs + WARNING_INTERVAL_MS;
     const { topic, partition } = replica.identity;
-    this.#log.warn(NOT_INDEXED, { topic, partition, why: error.toString() });
+    this.#log.warn(ABORT_NOT_INDEXED, { topic, partition, why: error.toString() });
   }
 
   #flush(replica: Replica, log: PartitionLog): void {
@@ -147,6 +147,6 @@ const FLUSH_TICK_MS = 1000;
 const IDLE_CHECK_MS = 30_000;
 const MANY_PRODUCERS = 20_000;
 const WARNING_INTERVAL_MS = 60_000;
-const NOT_INDEXED =
+export const ABORT_NOT_INDEXED =
   'read_committed consumers wait because an aborted transaction cannot be added to the index of its partition; they ' +
   'continue when the disk has space and a file can be opened';

@@ -1,6 +1,8 @@
 import { PartitionTally } from '../../base/partition_tally.ts';
 import type { Stalls } from '../../base/stalls.ts';
+import type { LeaderPartition } from '../../partition/leader_partition.ts';
 import { HangingTransactions, type HangingConfig } from './hanging_transactions.ts';
+import { ABORT_NOT_INDEXED } from './log_upkeep.ts';
 import type { Replica, ReplicaTrouble } from './replica.ts';
 import { Sweep } from './sweep.ts';
 
@@ -13,8 +15,8 @@ export interface ReplicaStallsHost {
 }
 
 /**
- * Reports the replicas of a shard that cannot be fetched, compacted or cut by retention, or that have a hanging
- * transaction. Those with the same cause are one stall, which has the fields of the first. It looks at all replicas once a
+ * Reports the replicas of a shard that cannot be fetched, synced, compacted or cut by retention, or that hold up
+ * `read_committed` consumers. Those with the same cause are one stall, which has the fields of the first. It looks at all replicas once a
  * second, so a stall also ends when its replicas are deleted or get another role.
  */
 export class ReplicaStalls {
@@ -24,6 +26,8 @@ export class ReplicaStalls {
   readonly #sweep = new Sweep(() => this.#host.all());
   /** What the latest look has found, by the key of the stall. */
   readonly #found = new Map<string, { readonly trouble: ReplicaTrouble; readonly tally: PartitionTally }>();
+  /** `offsetOfUnwatchedSync` of each leader at the last look. */
+  readonly #syncOffsets = new WeakMap<LeaderPartition, number>();
   #keysBefore: readonly string[] = [];
   #nextMs = 0;
 
@@ -58,11 +62,22 @@ export class ReplicaStalls {
     // Control reports the replicas that are offline.
     if (!replica.isServing) return;
     if (replica.follower !== null) this.#add(replica, this.#host.fetchTroubleOf(replica, nowMs));
-    if (replica.leader !== null) this.#add(replica, this.#hanging.troubleOf(replica, nowMs));
+    if (replica.leader !== null) {
+      this.#add(replica, this.#hanging.troubleOf(replica, nowMs));
+      this.#add(replica, this.#syncTroubleOf(replica.leader));
+    }
+    if (replica.log?.producers.hasUnindexedAborts) this.#add(replica, NOT_INDEXED);
     this.#add(replica, replica.compactionTrouble);
     this.#add(replica, replica.retentionTrouble);
     this.#add(replica, logStartTroubleOf(replica));
     this.#add(replica, removalTroubleOf(replica));
+  }
+
+  #syncTroubleOf(leader: LeaderPartition): ReplicaTrouble | null {
+    const offset = leader.offsetOfUnwatchedSync;
+    const before = this.#syncOffsets.get(leader) ?? -1;
+    if (offset !== before) this.#syncOffsets.set(leader, offset);
+    return offset >= 0 && offset === before ? SYNC_HANGS : null;
   }
 
   #report(): void {
@@ -96,5 +111,16 @@ const CANNOT_RAISE =
   'cannot remove records that the leader has deleted, so DeleteRecords can time out; trying again; check the disk, ' +
   'and the limit of open files';
 const CANNOT_DELETE = 'cannot delete the files of removed segments; trying again; check the disk and its permissions';
+const SYNC_HANGS: ReplicaTrouble = {
+  key: 'sync hangs',
+  message: 'producers wait for a sync that does not return; check the disk, or stop this broker so that others lead',
+  fields: {},
+};
+const NOT_INDEXED: ReplicaTrouble = {
+  key: 'abort not indexed',
+  message: ABORT_NOT_INDEXED,
+  fields: {},
+  isLogged: true,
+};
 /** A little less than the time between two turns of an idle shard, so that each of them looks. */
 const LOOK_MS = 900;

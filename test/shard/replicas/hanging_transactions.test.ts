@@ -71,3 +71,34 @@ test('only the leader reports hanging transactions, and many of them do not fill
   pass(22);
   assert.deepEqual([lines.length, lines[0]!.partition, lines.at(-1)!.partitions], [21, 1, 9]);
 });
+
+test('a sync that does not return is reported once, and one that is merely slow is not', () => {
+  const { lines, stalls, replicas, pass } = leading();
+  let offset = 0;
+  replicas[0]!.leader = {
+    get offsetOfUnwatchedSync() {
+      return offset++;
+    },
+  };
+  pass(1);
+  assert.deepEqual(lines, []);
+  const leader = { offsetOfUnwatchedSync: 5 };
+  replicas[0]!.leader = leader;
+  pass(2);
+  assert.deepEqual(lines, [{ partitions: 1, first: 'orders-0' }]);
+  assert.match(stalls.lasting[0]!.message, /^producers wait for a sync/);
+  leader.offsetOfUnwatchedSync = -1;
+  pass(1);
+  assert.deepEqual(stalls.lasting, []);
+});
+
+test('an abort that is missing in the index is shown as a stall, also at a follower', (t) => {
+  const { log, stalls, replicas, pass } = leading();
+  replicas[0]!.leader = null;
+  const missing = t.mock.getter(log.producers, 'hasUnindexedAborts', () => true);
+  pass(1);
+  assert.match(stalls.lasting[0]!.message, /^read_committed consumers wait/);
+  missing.mock.restore();
+  pass(1);
+  assert.deepEqual(stalls.lasting, []);
+});
