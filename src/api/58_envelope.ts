@@ -18,7 +18,7 @@ import { apiTable, type ApiEntry } from './table.ts';
  *
  * The receiving shard opens the envelope, and then handles the request in it as one of the client whom the envelope
  * names. The sender could name anybody, so it needs ClusterAction. Only the active controller takes Kafka's APIs; the
- * broker looks for it after the error NOT_CONTROLLER. If one of them may be late, the connection is closed. Millrace's
+ * broker looks for it after the error NOT_CONTROLLER. If such a request may be late, the connection is closed. Millrace's
  * own APIs go to other controllers too.
  *
  *     served by  control, with the handler of the request inside

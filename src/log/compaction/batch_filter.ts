@@ -266,7 +266,9 @@ export class BatchFilter {
     const keepsHorizon = this.#isLastExpired(view, at);
     if (!isNeeded && !keepsHorizon && !this.#beginsEpoch) return 'removed';
     const leavesTransaction = !isNeeded && isTransactional(view, at);
-    if (recordCountOf(view, at) === 0 ? !leavesTransaction : isControl(view, at)) return 'same';
+    const isEmpty = recordCountOf(view, at) === 0;
+    const isWholeMarker = !isEmpty && isControl(view, at);
+    if (isWholeMarker || (isEmpty && !leavesTransaction)) return 'same';
     const output = this.output.clear();
     this.#putHeader(view, at, attributesOf(view, at) & ~(CODEC_MASK | (keepsHorizon ? 0 : DELETE_HORIZON_BIT)));
     if (leavesTransaction) {

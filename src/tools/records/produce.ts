@@ -66,7 +66,7 @@ export async function produce(
   }
   const doubt = inDoubt === 0 ? '' : `; ${countText(inDoubt)} more may have been stored`;
   const note = `Stopped with ${countText(feed.count, 'record')} read and ${countText(acknowledged)} acknowledged${doubt}.\n`;
-  // Partitions fail one by one, so whoever went on behind that many lines would leave records out.
+  // Partitions fail one by one, so resuming after that many lines could skip records.
   const mayHaveGaps = acknowledged > 0 && acknowledged < feed.count && producer.usedPartitions > 1;
   const gaps = mayHaveGaps ? 'The acknowledged ones need not be the first of the input.\n' : '';
   return { text: '', facts, note: note + gaps, exitCode: FAILED };
