@@ -104,7 +104,7 @@ async function planOnce(cluster: ClusterClient, { id, to, topics }: ResetRequest
   });
   const warnings: string[] = [];
   if (isPartial) warnings.push(`this leaves out any offsets of group ${sourceId} in topics that you may not describe`);
-  if (group?.type === 'streams') warnings.push(STATE_STAYS);
+  if (group?.type === 'streams' || names.some((name) => isRepartitionTopic(id, name))) warnings.push(STATE_STAYS);
   if (topics === undefined) warnings.push(...scopeWarnings(to, own, offsets));
   warnings.push(...cutWarnings(offsets, ownCuts, cuts));
   warnings.push(...beyondEndWarnings(offsets, sourceOffsets!));
@@ -112,6 +112,11 @@ async function planOnce(cluster: ClusterClient, { id, to, topics }: ResetRequest
   const epochs = await plannedEpochs(cluster, aboveZero, { topics: found });
   const rows = offsets.map((one) => ({ ...one, leaderEpoch: epochs.get(partitionName(one)) ?? -1 }));
   return { id, members: group?.members.length ?? 0, offsets: rows, warnings };
+}
+
+/** Such a topic reveals an application of Kafka Streams also in a classic group. */
+function isRepartitionTopic(groupId: string, topic: string): boolean {
+  return topic.startsWith(`${groupId}-`) && topic.endsWith('-repartition');
 }
 
 function missingOffset(id: string, partition: string): AdminError {
@@ -225,4 +230,4 @@ export function partitionsOfChoices(
 }
 
 const STATE_STAYS =
-  'this leaves the state of the streams application as it is, so records that it reads again count twice';
+  'this leaves the state of the streams application as it is, so records that it reads again count again';

@@ -10,13 +10,13 @@ import type { Message } from '../../src/protocol/schema_language.ts';
 const CURRENT_EPOCH = 4;
 
 /** Returns a cluster with a log from 0 to 400, in which the epochs before the current one end at 100. */
-function clusterOf(committed: bigint, leaderEpoch: number): ClusterClient {
+function clusterOf(committed: bigint, leaderEpoch: number, topic = 't'): ClusterClient {
   const response = (fields: object) => ({
     brokers: [],
     topics: [
       {
-        name: 't',
-        topic: 't',
+        name: topic,
+        topic,
         errorCode: 0,
         partitions: [{ partition: 0, partitionIndex: 0, errorCode: 0, ...fields }],
       },
@@ -118,7 +118,12 @@ test('a plan for a streams group warns that the state of the application stays',
       ? Promise.resolve({ groups: [group] } as never)
       : original(nodeId, api, body);
   Object.assign(cluster, { ask, versionsOf: () => ({ lists: (key: number) => key === ApiKey.StreamsGroupDescribe }) });
-  match((await planReset(cluster, { id: 'g', to: { kind: 'earliest' } })).warnings.join(), /count twice/);
+  match((await planReset(cluster, { id: 'g', to: { kind: 'earliest' } })).warnings.join(), /count again/);
+});
+
+test('so does a plan for a classic group that reads a repartition topic of its own', async () => {
+  const cluster = clusterOf(5n, -1, 'g-counts-repartition');
+  match((await planReset(cluster, { id: 'g', to: { kind: 'earliest' } })).warnings.join(), /count again/);
 });
 
 test('a plan warns if the user loses a right just before the offsets are fetched', async () => {
