@@ -1,7 +1,7 @@
 import { Call } from '../calls/table.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import { forwardedHandler } from './forwarded_call.ts';
-import { refuseRenewal, rejectedRenewal } from './token_requests.ts';
+import { refuseRenewal, rejectedRenewal, withShortHmac } from './token_requests.ts';
 
 /**
  * ExpireDelegationToken (40), versions 1 to 2: KIP-48.
@@ -18,7 +18,7 @@ import { refuseRenewal, rejectedRenewal } from './token_requests.ts';
 export const expireDelegationTokenHandler = forwardedHandler({
   kind: Call.ExpireDelegationToken,
   refuse: (_body, { session }) => refuseRenewal(session),
-  convertRequest: (body) => body,
+  convertRequest: withShortHmac,
   notDone: () => rejectedRenewal(ErrorCode.REQUEST_TIMED_OUT),
   convertResponse: (decided) => decided,
 });

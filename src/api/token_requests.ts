@@ -5,7 +5,7 @@ import type {
 } from '../protocol/schema/38_create_delegation_token.ts';
 import type { renewDelegationTokenResponse } from '../protocol/schema/39_renew_delegation_token.ts';
 import type { Encodable } from '../protocol/schema_language.ts';
-import { ownerOf, partiesOf } from '../security/delegation_token.ts';
+import { HMAC_BYTES, ownerOf, partiesOf } from '../security/delegation_token.ts';
 import { ANONYMOUS, type Session } from '../security/session.ts';
 
 type RenewalResponse = Encodable<typeof renewDelegationTokenResponse>;
@@ -44,4 +44,9 @@ export function rejectedRenewal(errorCode: ErrorCode): RenewalResponse {
 /** Returns such a response for a client that may not use tokens, or null. */
 export function refuseRenewal(session: Session): RenewalResponse | null {
   return mayUseTokens(session) ? null : rejectedRenewal(ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED);
+}
+
+/** Any user may send an HMAC of any length. A longer one fits no token, cut or not, so it need not travel whole. */
+export function withShortHmac<Body extends { readonly hmac: Uint8Array }>(body: Body): Body {
+  return { ...body, hmac: body.hmac.subarray(0, HMAC_BYTES + 1) };
 }

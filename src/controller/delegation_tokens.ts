@@ -15,6 +15,7 @@ import {
 import { removeDelegationTokenRecord } from '../protocol/schema/metadata/remove_delegation_token_record.ts';
 import type { Rights } from '../security/authorizer/rights.ts';
 import {
+  HMAC_BYTES,
   areTooLongForToken,
   mayCreateTokenFor,
   ownerOf,
@@ -206,7 +207,6 @@ function rejection(errorCode: ErrorCode): DecisionRejection {
 
 /** A Millrace without security takes a record with a later time for malformed, and stops. */
 const NEVER = BigInt(Number.MAX_SAFE_INTEGER);
-const HMAC_BYTES = 64;
 const TOKENS_MAX = 50_000;
 const HEAP_SHARE_MAX = 1 / 16;
 /** Of the number of tokens, and of their memory. */

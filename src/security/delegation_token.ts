@@ -68,6 +68,7 @@ export function areTooLongForToken(principals: readonly string[]): boolean {
 }
 
 const PRINCIPAL_CHARACTERS_MAX = 2048;
+export const HMAC_BYTES = 64;
 
 /** Returns the fields in which responses name the owner and the requester of a token. */
 export function partiesOf({ owner, requester }: Pick<DelegationTokenRecord, 'owner' | 'requester'>) {

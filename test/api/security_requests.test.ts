@@ -5,6 +5,7 @@ import { codecOf } from '../../src/protocol/codec.ts';
 import { ErrorCode } from '../../src/protocol/errors.ts';
 import { apiVersionsRequest } from '../../src/protocol/schema/18_api_versions.ts';
 import { createDelegationTokenRequest } from '../../src/protocol/schema/38_create_delegation_token.ts';
+import { renewDelegationTokenRequest } from '../../src/protocol/schema/39_renew_delegation_token.ts';
 import {
   describeDelegationTokenRequest,
   describeDelegationTokenResponse,
@@ -86,6 +87,13 @@ test('a client sees the tokens in which it has a part, and those that an ACL sho
   deepEqual(describeTokens(shard, alice, []), []);
   equal(describeTokens(shard, new Session('User:alice', '::1', true)), ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED);
   equal(describeTokens(shardWith({}, false), alice), ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED);
+});
+
+test('an HMAC that is far too long does not reach control whole, and still fits no token', () => {
+  const shard = shardWith({});
+  send(shard, alice, frameOf(renewDelegationTokenRequest, 2, 1, { hmac: new Uint8Array(20_000), renewPeriodMs: 1n }));
+  const { body, apiVersion } = shard.calls[0]!;
+  equal(codecOf(renewDelegationTokenRequest).decode(body, apiVersion)!.hmac.length, 65);
 });
 
 test('versions that have no field for the requester of a token are answered too', () => {

@@ -92,9 +92,7 @@ export class ControllerLink {
   /** All of these connections. */
   readonly #clients: Peers[] = [];
   readonly #newClient: () => Peers;
-  readonly #forwarded: ForwardedRequests;
-  /** Changes of access have their own order, so that a revocation does not wait until hundreds of topics are created. */
-  readonly #forwardedAccess: ForwardedRequests;
+  readonly #forwarded: Readonly<Record<Line, ForwardedRequests>>;
   readonly #held: HeldRequests;
   readonly #clock: Clock;
   readonly #ports: ControlPorts;
@@ -131,8 +129,8 @@ export class ControllerLink {
     this.#forClients = this.#newClient();
     this.#forLarge = this.#newClient();
     this.#forSuspect = this.#newClient();
-    this.#forwarded = new ForwardedRequests(clock, REQUEST_TIMEOUT_MS);
-    this.#forwardedAccess = new ForwardedRequests(clock, REQUEST_TIMEOUT_MS);
+    const line = (): ForwardedRequests => new ForwardedRequests(clock, REQUEST_TIMEOUT_MS);
+    this.#forwarded = { access: line(), tokens: line(), other: line() };
     this.#held = new HeldRequests(ports.threads.heap().limitBytes);
     this.#heartbeatPatienceMs = config.membership.sessionTimeoutMs / 4;
     this.#clock = clock;
@@ -223,7 +221,7 @@ export class ControllerLink {
   ): void {
     const refused = (refusal: Refusal): void => refuse(call, refusal);
     if (call.forwarding === 'repeatedly' && !isSuspect) {
-      const requests = ACCESS_APIS.has(apiKey) ? this.#forwardedAccess : this.#forwarded;
+      const requests = this.#forwarded[LINES.get(apiKey) ?? 'other'];
       return requests.run({ order: orderOf(apiKey, isLarge), attempt, answer, fail: () => call.fail(), refused });
     }
     attempt(({ response, refusal }) => {
@@ -278,8 +276,7 @@ export class ControllerLink {
 
   /** Repeats no more requests of clients, because the node stops. */
   stopForwarding(): void {
-    this.#forwarded.stop();
-    this.#forwardedAccess.stop();
+    for (const requests of Object.values(this.#forwarded)) requests.stop();
   }
 
   /**
@@ -387,13 +384,18 @@ const LATE_MS = 2000;
 const SMALL_REQUEST_BYTES_MAX = 64 * 1024;
 /** Further reassignments wait behind others. */
 const MOVE_CONNECTIONS_MAX = 8;
-const ACCESS_APIS: ReadonlySet<number> = new Set([
-  ApiKey.CreateAcls,
-  ApiKey.DeleteAcls,
-  ApiKey.AlterUserScramCredentials,
-  ApiKey.CreateDelegationToken,
-  ApiKey.RenewDelegationToken,
-  ApiKey.ExpireDelegationToken,
+/**
+ * Each line has its own order. So a revocation waits neither until hundreds of topics are created, nor behind requests for
+ * tokens, which any user may send.
+ */
+type Line = 'access' | 'tokens' | 'other';
+const LINES: ReadonlyMap<number, Line> = new Map([
+  [ApiKey.CreateAcls, 'access'],
+  [ApiKey.DeleteAcls, 'access'],
+  [ApiKey.AlterUserScramCredentials, 'access'],
+  [ApiKey.CreateDelegationToken, 'tokens'],
+  [ApiKey.RenewDelegationToken, 'tokens'],
+  [ApiKey.ExpireDelegationToken, 'tokens'],
 ]);
 /** No later request depends on these. */
 const UNORDERED_APIS: ReadonlySet<number> = new Set([

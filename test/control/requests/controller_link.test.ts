@@ -2,6 +2,7 @@ import { deepEqual } from 'node:assert/strict';
 import { test } from 'node:test';
 import { ByteReader, ByteWriter } from '../../../src/base/bytes.ts';
 import { nodeCall, type ReceivedCall } from '../../../src/calls/call_header.ts';
+import type { EncodedCall } from '../../../src/calls/call_kind.ts';
 import { Call } from '../../../src/calls/table.ts';
 import { PLAIN_LINK } from '../../../src/client/link.ts';
 import type { ControllerRequest } from '../../../src/controller-client/controller_requests.ts';
@@ -13,6 +14,7 @@ import type { SocketEvents } from '../../../src/port/network.ts';
 import { ApiKey } from '../../../src/protocol/api_keys.ts';
 import { codecOf } from '../../../src/protocol/codec.ts';
 import { createTopicsRequest, createTopicsResponse } from '../../../src/protocol/schema/19_create_topics.ts';
+import type { Encodable, Fields, Message } from '../../../src/protocol/schema_language.ts';
 import { ALLOW_ALL } from '../../../src/security/authorizer/authorizer.ts';
 import { LogMachine } from '../../log/log_machine.ts';
 import { nodeConfig, roomySettings } from '../../simulation/product.ts';
@@ -79,6 +81,27 @@ test('no request waits behind a reassignment, unless eight of them are unanswere
 test('a forwarded request is repeated after its connection was lost, but not after a too long or malformed response', () => {
   checkFailsAfter('01000001');
   checkFailsAfter('00000006 00000001 00 00');
+});
+
+test('a revocation waits neither behind requests for tokens nor behind other changes', (t) => {
+  const link = linkOver({}, new LogMachine(1));
+  const forward = t.mock.method(link, 'forward', () => true);
+  const send = <Q extends Fields, R extends Fields>(kind: EncodedCall<Q, R>, body: Encodable<Message<Q>>): void => {
+    const writer = new ByteWriter(simKernels.encodeText);
+    codecOf(kind.request).encode(writer, 2, body);
+    const header = nodeCall(kind, { apiVersion: 2, forwarding: 'repeatedly' });
+    const call = { ...header, body: new ByteReader(simKernels.decodeText).resetTo(writer.written()) };
+    link.executor(kind, () => {}).execute(call as unknown as ReceivedCall);
+  };
+  for (let round = 0; round < 2; round++) {
+    send(Call.RenewDelegationToken, { hmac: new Uint8Array(64), renewPeriodMs: 1n });
+    send(Call.CreateTopics, { topics: [] });
+    send(Call.DeleteAcls, { filters: [] });
+  }
+  deepEqual(
+    forward.mock.calls.map(({ arguments: [api] }) => api!.request.apiKey),
+    [ApiKey.RenewDelegationToken, ApiKey.CreateTopics, ApiKey.DeleteAcls],
+  );
 });
 
 function checkFailsAfter(responseHex: string): void {
