@@ -5,7 +5,7 @@ import type { AuditLog } from '../audit_log.ts';
 import { UNPROVEN, type Session } from '../session.ts';
 import { ALLOW_ALL, type Authorizer } from './authorizer.ts';
 import { ClientRights } from './client_rights.ts';
-import { hostCovers, parseNetwork } from './hosts.ts';
+import { hostCovers, networkOf, parseNetwork, type Network } from './hosts.ts';
 import { Operation, Permission, Resource } from './operations.ts';
 
 /**
@@ -45,6 +45,8 @@ class AclAuthorizer implements Authorizer {
   readonly #nodePrincipal: string | null;
   readonly #allowsEveryoneWithoutAcl: boolean;
   readonly #index: AclIndex;
+  /** Parsing a host takes far longer than comparing it. */
+  readonly #networks = new WeakMap<Acl, Network | null>();
   readonly #audit: Pick<AuditLog, 'denied'>;
   readonly #isLoaded: () => boolean;
   /** By address and principal. */
@@ -164,13 +166,19 @@ class AclAuthorizer implements Authorizer {
     for (const byPattern of [this.#index.of(principal), this.#index.of(EVERY_USER)]) {
       for (const pattern of patterns) {
         for (const acl of byPattern.get(pattern) ?? []) {
-          if (!hostCovers(acl.host, address, octets)) continue;
+          if (!hostCovers(acl.host, address, octets, this.#networkOf(acl))) continue;
           if (acl.permissionType === Permission.Allow) allowed |= operationsOf(acl);
           else denied |= operationsOf(acl);
         }
       }
     }
     return allowed & ~denied;
+  }
+
+  #networkOf(acl: Acl): Network | null {
+    let network = this.#networks.get(acl);
+    if (network === undefined) this.#networks.set(acl, (network = networkOf(acl.host)));
+    return network;
   }
 }
 

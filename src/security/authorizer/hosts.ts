@@ -29,13 +29,21 @@ export function parseNetwork(text: string): Network | null {
  * `0:0:0:0:0:0:0:1` where Node writes `::1`. Host names are never resolved.
  *
  * @param octets those of `address`; none if it is no IP address
+ * @param network `networkOf(host)`, from a caller that keeps it
  */
-export function hostCovers(host: string, address: string, octets: readonly number[]): boolean {
-  if (host === WILDCARD || host === address) return true;
-  // IPv4 addresses have only one form.
-  if (!host.includes('/') && !host.includes(':')) return false;
-  const network = parseNetwork(host) ?? parseJavaNetwork(host);
-  return network !== null && contains(network, octets);
+export function hostCovers(
+  host: string,
+  address: string,
+  octets: readonly number[],
+  network = networkOf(host),
+): boolean {
+  return host === WILDCARD || host === address || (network !== null && contains(network, octets));
+}
+
+/** Parses the host of an ACL. Returns null if its text is all that can match, as for an IPv4 address, which has only one form. */
+export function networkOf(host: string): Network | null {
+  if (!host.includes('/') && !host.includes(':')) return null;
+  return parseNetwork(host) ?? parseJavaNetwork(host);
 }
 
 /**
