@@ -50,16 +50,8 @@ export class EmbeddedProtocol {
       serverAssignor: null,
       classicMemberMetadata: { sessionTimeoutMs, supportedProtocols: [...protocols] },
     };
-    return { member, owned: this.#byTopicId(ownedPartitions) };
-  }
-
-  /** Returns the first partitions that one of these lists. franz-go lists its own only under a cooperative strategy. */
-  findOwned(protocols: MemberFacts['protocols']): Partitions {
-    for (const { metadata } of protocols) {
-      const listed = this.#decode(consumerProtocolSubscription, metadata)?.ownedPartitions ?? [];
-      if (listed.length > 0) return this.#byTopicId(listed);
-    }
-    return NO_PARTITIONS;
+    const owned = this.#byTopicId(ownedPartitions);
+    return { member, owned: owned.size > 0 ? owned : this.#findOwned(protocols) };
   }
 
   /** Returns null if the bytes are no assignment. A member that has not got one yet has no bytes. */
@@ -82,6 +74,15 @@ export class EmbeddedProtocol {
     writer.int16(version);
     codecOf(consumerProtocolAssignment).encode(writer, version, { assignedPartitions, userData: null });
     return writer.copyWritten();
+  }
+
+  /** Returns the first partitions that one of these lists. franz-go lists its own only under a cooperative strategy. */
+  #findOwned(protocols: MemberFacts['protocols']): Partitions {
+    for (const { metadata } of protocols) {
+      const owned = this.#byTopicId(this.#decode(consumerProtocolSubscription, metadata)?.ownedPartitions ?? []);
+      if (owned.size > 0) return owned;
+    }
+    return NO_PARTITIONS;
   }
 
   /** A later version begins with the fields of the earlier ones. */

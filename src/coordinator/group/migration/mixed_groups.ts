@@ -177,9 +177,7 @@ export class MixedGroups {
     const old = group.members.get(memberId);
     if (!fitsInRecord(memberId) || old?.classicMemberMetadata === null) return ErrorCode.UNKNOWN_MEMBER_ID;
     const facts = { ...request, ...client, instanceId: old?.instanceId ?? groupInstanceId };
-    const translated = embedded.readMember(facts, protocols[0]!.metadata);
-    if (translated === null) return refuse(UNUSABLE_SUBSCRIPTION);
-    return translated.owned.size > 0 ? translated : { ...translated, owned: embedded.findOwned(protocols.slice(1)) };
+    return embedded.readMember(facts, protocols[0]!.metadata) ?? refuse(UNUSABLE_SUBSCRIPTION);
   }
 
   /** Returns the response for a member that has joined. A static one may have replaced the last of the consumer protocol. */

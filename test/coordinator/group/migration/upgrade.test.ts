@@ -24,3 +24,15 @@ test('a member keeps the partitions that it lists only under its second strategy
   classic.sync();
   settle(modern, classic);
 });
+
+test('an upgrade finds them there too', () => {
+  const classic = new Classic(new GroupMachine());
+  classic.strategies = ['range', 'cooperative-sticky'];
+  classic.eager = ['range'];
+  classic.owned = ALL;
+  classic.join();
+  classic.sync(assignmentOf([0, 1]));
+  const modern = new Modern(classic.groups);
+  modern.poll();
+  deepEqual(modern.owned, []);
+});

@@ -43,6 +43,8 @@ describe('the tasks of a streams group', () => {
     a.beat({ activeTasks: null, standbyTasks: null, warmupTasks: null });
     b.beat();
     assert.deepEqual([a.epoch, a.active.length, b.active, app.describe().groupState], [2, 2, [], 'Reconciling']);
+    const { activeTasks } = app.describe().members[0]!.assignment;
+    assert.equal(activeTasks.flatMap(({ partitions }) => partitions).length, 4, 'it has them until it gives them up');
     app.settle(a, b);
     assert.deepEqual([...a.active, ...b.active].sort(), ALL);
   });
