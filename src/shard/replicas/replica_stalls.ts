@@ -1,5 +1,5 @@
 import { PartitionTally } from '../../base/partition_tally.ts';
-import type { Stalls } from '../../base/stalls.ts';
+import { STALL_PATIENCE_MS, type Stalls } from '../../base/stalls.ts';
 import type { LeaderPartition } from '../../partition/leader_partition.ts';
 import { HangingTransactions, type HangingConfig } from './hanging_transactions.ts';
 import { ABORT_NOT_INDEXED } from './log_upkeep.ts';
@@ -26,8 +26,8 @@ export class ReplicaStalls {
   readonly #sweep = new Sweep(() => this.#host.all());
   /** What the latest look has found, by the key of the stall. */
   readonly #found = new Map<string, { readonly trouble: ReplicaTrouble; readonly tally: PartitionTally }>();
-  /** `offsetOfUnwatchedSync` of each leader at the last look. */
-  readonly #syncOffsets = new WeakMap<LeaderPartition, number>();
+  /** The leaders that had an `offsetOfUnwatchedSync` at the last look. */
+  readonly #syncWaits = new WeakMap<LeaderPartition, { readonly offset: number; readonly sinceMs: number }>();
   #keysBefore: readonly string[] = [];
   #nextMs = 0;
 
@@ -64,7 +64,7 @@ export class ReplicaStalls {
     if (replica.follower !== null) this.#add(replica, this.#host.fetchTroubleOf(replica, nowMs));
     if (replica.leader !== null) {
       this.#add(replica, this.#hanging.troubleOf(replica, nowMs));
-      this.#add(replica, this.#syncTroubleOf(replica.leader));
+      this.#add(replica, this.#syncTroubleOf(replica.leader, nowMs));
     }
     if (replica.log?.producers.hasUnindexedAborts) this.#add(replica, NOT_INDEXED);
     this.#add(replica, replica.compactionTrouble);
@@ -73,11 +73,14 @@ export class ReplicaStalls {
     this.#add(replica, removalTroubleOf(replica));
   }
 
-  #syncTroubleOf(leader: LeaderPartition): ReplicaTrouble | null {
+  /** All leaders share one stall, so each must have waited that long itself. Otherwise a queue of quick syncs would count. */
+  #syncTroubleOf(leader: LeaderPartition, nowMs: number): ReplicaTrouble | null {
     const offset = leader.offsetOfUnwatchedSync;
-    const before = this.#syncOffsets.get(leader) ?? -1;
-    if (offset !== before) this.#syncOffsets.set(leader, offset);
-    return offset >= 0 && offset === before ? SYNC_HANGS : null;
+    const wait = this.#syncWaits.get(leader);
+    if (wait?.offset === offset) return nowMs - wait.sinceMs >= STALL_PATIENCE_MS ? SYNC_HANGS : null;
+    if (offset >= 0) this.#syncWaits.set(leader, { offset, sinceMs: nowMs });
+    else this.#syncWaits.delete(leader);
+    return null;
   }
 
   #report(): void {
@@ -113,7 +116,8 @@ const CANNOT_RAISE =
 const CANNOT_DELETE = 'cannot delete the files of removed segments; trying again; check the disk and its permissions';
 const SYNC_HANGS: ReplicaTrouble = {
   key: 'sync hangs',
-  message: 'producers wait for a sync that does not return; check the disk, or stop this broker so that others lead',
+  message:
+    'producers wait for a sync that takes long or does not return; check the disk, or stop this broker so that others lead',
   fields: {},
 };
 const NOT_INDEXED: ReplicaTrouble = {

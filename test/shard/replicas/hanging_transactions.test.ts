@@ -16,7 +16,7 @@ function leading(count = 1) {
     identity: { topic: 'orders', partition },
     isServing: true,
     log,
-    leader: {} as object | null,
+    leader: { offsetOfUnwatchedSync: -1 } as object | null,
     follower: null,
     compactionTrouble: null,
     retentionTrouble: null,
