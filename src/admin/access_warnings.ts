@@ -89,6 +89,9 @@ export function quotaWarnings({ user, clientId }: QuotaEntity): string[] {
     warnings.push('"<default>" counts as a name here; to limit all, set the default quota');
   }
   if (user?.startsWith('User:')) warnings.push(`a quota takes the name of a user alone; remove User: from "${user}"`);
+  const mistake = subjectMistake(`User:${user ?? ''}`);
+  if (mistake !== null) warnings.push(`"${user}" ${mistake}`);
+  if (OUTER_SPACE.test(user ?? '')) warnings.push(`the space in "${user}" counts as a part of the name`);
   return [...warnings, ...realmWarnings(user ?? '')];
 }
 

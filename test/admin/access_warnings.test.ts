@@ -1,4 +1,4 @@
-import { deepEqual, match } from 'node:assert/strict';
+import { deepEqual, equal, match } from 'node:assert/strict';
 import { test } from 'node:test';
 import { aclWarnings, quotaWarnings } from '../../src/admin/access_warnings.ts';
 import type { Acl } from '../../src/admin/shapes/acls.ts';
@@ -61,6 +61,8 @@ test('warns of quotas that are named like ACLs', () => {
   match(quotaWarnings({ user: 'User:bob' }).join(), /remove User:/);
   match(quotaWarnings({ user: 'bob', clientId: '*' }).join(), /no wildcard/);
   match(quotaWarnings({ clientId: '<default>' }).join(), /set the default quota/);
+  for (const user of ['CN=alice, O=Example', '/O=Example/CN=alice', 'alice ']) equal(quotaWarnings({ user }).length, 1);
+  deepEqual(quotaWarnings({ user: 'CN=alice,O=Example' }), []);
   deepEqual(quotaWarnings({ user: 'bob', clientId: null }), []);
 });
 

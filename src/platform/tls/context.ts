@@ -185,7 +185,7 @@ export class TlsContext {
     if (subject === null) return "the server's certificate has a malformed subject";
     if (!checksHostName || isForHost(certificate, host, trust !== null)) return { subject };
     const names = certificate.subjectAltName ?? subject;
-    return `the server's certificate is for ${names}, not for ${host}; use one of its names, or turn the check off with an empty ssl.endpoint.identification.algorithm`;
+    return `the server's certificate is for ${names}, not for ${host}; use one of its names, or turn the check off with an empty ssl.endpoint.identification.algorithm (for an OAuth issuer, in the login module)`;
   }
 }
 

@@ -20,7 +20,8 @@ export function addQuotaVerbs(noun: Command, context: CommandContext): void {
   addEntityOptions(noun.command('list').description('list the quotas')).action((options: Options) =>
     withCluster(options, context, async (cluster) => {
       const facts = await listQuotas(cluster, entityOf(options));
-      return { text: quotasText(facts.items), facts };
+      const isFiltered = Object.values(entityOf(options)).some((name) => name !== undefined);
+      return { text: isFiltered && facts.items.length === 0 ? NO_MATCH : quotasText(facts.items), facts };
     }),
   );
 
@@ -126,3 +127,5 @@ Rates are per second and broker. That of mutations is for the whole cluster.
 Examples:
   millrace quota set --user shop producer_byte_rate=10MiB consumer_byte_rate=20MiB
   millrace quota set --default-ip connection_creation_rate=50`;
+
+const NO_MATCH = 'No quota matches, but a default can still apply. "millrace quota list" shows all.\n';

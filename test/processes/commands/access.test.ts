@@ -303,6 +303,7 @@ describe('ACLs, users and quotas', { timeout: 2 * hangLimitMs }, () => {
     await admin.refuses('quota delete --user shop', /1048576[^]*add --yes/);
     await admin.expect('quota delete --user shop -y');
     await becomes(() => itemsOf('quota list'), [ofClients]);
+    await admin.expect('quota list --user nobody', /a default can still apply/);
   });
 
   test('the routes act as the user who has logged in', { skip: skipOnKafka }, async () => {

@@ -25,7 +25,7 @@ const LIMITS: Readonly<Record<string, { title: string; unit: string; format: For
   request_percentage: {
     title: 'Request time',
     unit: 'Percent of one thread',
-    format: (value) => percent(value && value / 100),
+    format: (value) => (typeof value === 'number' ? `${value}%` : percent(value)),
   },
   controller_mutation_rate: { title: 'Partition changes', unit: 'Partitions a second', format: rate },
   connection_creation_rate: { title: 'New connections', unit: 'Connections a second', format: rate },
