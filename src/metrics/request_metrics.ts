@@ -45,7 +45,7 @@ export const CLIENT_METRICS = {
   ),
   denied: counter(
     'millrace_authorization_denials_total',
-    'Operations that the authorizer has denied. The audit log names them.',
+    'Operations that the authorizer has denied, except those of the HTTP side itself. The audit log names them.',
   ),
   throttles: counter('millrace_throttles_total', 'Times that a client was told or made to wait.', QUOTA),
   throttledTime: counter('millrace_throttle_seconds_total', 'Sum of these waits.', QUOTA),

@@ -79,6 +79,6 @@ const COLUMNS: readonly Column<ScramUser>[] = [
 ];
 
 const REPLACE_HELP = `
-If nodes log in as this user, writes can stall until you have restarted them all with the new password.
+If nodes log in as this user, writes can stall until you have restarted them with the new password.
 docs/links.md has a way without that.
 `;
