@@ -25,7 +25,8 @@ export interface ApiEntry {
   readonly order: Order;
   /**
    * What a client needs if there is an authorizer. The first is needed by the plainest request, the others by what a
-   * request may name besides. The handler checks them, and a test sends every API as a user without them.
+   * request may name besides. The handler checks them, and a test sends every API as a user without them. For what
+   * control executes, `cluster_permission.ts` enforces the first one from here.
    */
   readonly permissions: readonly [Permission, ...Permission[]];
   /** Whether listeners for clients serve it. */
