@@ -23,7 +23,10 @@ export function addFormatOptions(command: Command): Command {
     .option('-t, --cluster-id <id>', 'id of the new cluster (default: CLUSTER_ID, or a random id)')
     .option('-s, --standalone', 'create a metadata quorum with this node as its only voter')
     .option('-N, --no-initial-controllers', 'for a node that joins the controllers of a running cluster')
-    .option('-I, --initial-controllers <list>', 'first voters of a new cluster, as id@host:port:directory-id,…')
+    .option(
+      '-I, --initial-controllers <list>',
+      'first voters of a new cluster, as id@host:port:directory-id,…; never for a disk that replaces a lost one',
+    )
     .option('-g, --ignore-formatted', 'skip directories that are already formatted')
     .option('-r, --release-version <version>', 'initial feature levels: 4.4 (the default), 4.3, 4.3-IV0, …')
     .option('-f, --feature <name=level>', 'initial level of another feature; can be repeated', addText)

@@ -37,6 +37,9 @@ export async function formatCommand(
   if (typeof outcome === 'string') return refused(outcome, output);
   output.say(lines(outcome).join(''));
   if (foundsClusterUnasked(resolved.node, asked, outcome)) output.complain(OWN_CLUSTER);
+  if (asked.initialControllers !== null && outcome.formatted.includes(resolved.node.storage.metadataDirectory)) {
+    output.complain(FIRST_FORMAT_ONLY);
+  }
   if (asked.addScram.length > 0 && outcome.skipped.includes(resolved.node.storage.metadataDirectory)) {
     output.complain(
       'warning: --add-scram has no effect, because the directory of the metadata is formatted already; ' +
@@ -56,6 +59,11 @@ export async function formatCommand(
 const OWN_CLUSTER =
   'warning: this node would start a cluster of its own. If the cluster exists already, let the node join with unformatted ' +
   'directories, or run millrace quorum rejoin if it has partitions\n';
+
+/** Nothing here can tell a lost disk from a new one, and the others cannot either, because it gets the same id. */
+const FIRST_FORMAT_ONLY =
+  'warning: --initial-controllers is only for a new cluster. If this disk replaces a lost one, empty it and format it with ' +
+  '--no-initial-controllers, or it passes for the old one, and the cluster can lose records\n';
 
 function refused(sentence: string, output: Output): number {
   output.complain(`millrace: ${sentence}\n`);

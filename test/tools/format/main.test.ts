@@ -1,4 +1,4 @@
-import { deepEqual, equal, match, ok } from 'node:assert/strict';
+import { deepEqual, doesNotMatch, equal, match, ok } from 'node:assert/strict';
 import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -37,6 +37,14 @@ test('format prints each directory and the cluster id', async () => {
     /--initial-controllers must be a list of id@host:port:directory-id/,
   );
   match((await run(['random-uuid'])).said, /^[\w-]{22}\n$/);
+});
+
+test('format warns that --initial-controllers must not be used for a lost disk', async () => {
+  const id = 'MkU3OEVBNTcwNTJENDM2Qg';
+  const settings = ['-o', 'node.id=1', '-o', 'controller.quorum.bootstrap.servers=localhost:1', '-g', '-t', id];
+  const format = () => run(['format', '-d', join(directory, 'first'), ...settings, '-I', `1@localhost:1:${id}`]);
+  match((await format()).complained, /^warning: --initial-controllers is only for a new cluster/m);
+  doesNotMatch((await format()).complained, /only for a new cluster/);
 });
 
 test('a locked directory is not formatted', async () => {
