@@ -62,6 +62,7 @@ test('warns of quotas that are named like ACLs', () => {
   match(quotaWarnings({ user: 'bob', clientId: '*' }).join(), /no wildcard/);
   match(quotaWarnings({ clientId: '<default>' }).join(), /set the default quota/);
   for (const user of ['CN=alice, O=Example', '/O=Example/CN=alice', 'alice ']) equal(quotaWarnings({ user }).length, 1);
+  match(quotaWarnings({ user: 'Subject: CN=a' }).join(), /leave out the label before the subject$/);
   deepEqual(quotaWarnings({ user: 'CN=alice,O=Example' }), []);
   deepEqual(quotaWarnings({ user: 'bob', clientId: null }), []);
 });
