@@ -121,7 +121,7 @@ const TRUST_AUTHORITY =
   "Set ssl.truststore.location or ssl.ca.location to the authority that has signed the broker's certificate.";
 const SHOW_CERTIFICATE =
   "Set ssl.keystore.location to a certificate that the broker's ssl.truststore.location accepts.";
-const CLOSED_EARLY = `The broker's log says why. If it has "refused a connection", raise the limit that it names. A quota of connection_creation_rate closes connections too. Its complaint about a client without TLS comes from this check. If it refuses your certificate, set ssl.keystore.location to one that its ssl.truststore.location accepts.`;
+const CLOSED_EARLY = `The broker's log says why. If it has "refused a connection", raise the limit that it names. If it refuses your certificate, set ssl.keystore.location to one that its ssl.truststore.location accepts. Its complaint about a client without TLS comes from this check. A quota of connection_creation_rate closes connections too.`;
 
 function tlsAdvice(why: string, source: string): string {
   if (why.includes('ssl.endpoint.identification')) {
