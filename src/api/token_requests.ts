@@ -46,7 +46,7 @@ export function refuseRenewal(session: Session): RenewalResponse | null {
   return mayUseTokens(session) ? null : rejectedRenewal(ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED);
 }
 
-/** Any user may send an HMAC of any length. A longer one fits no token, cut or not, so it need not travel whole. */
+/** Any user may send an HMAC of any length, so it is cut. One byte more than a real one keeps it from matching a token. */
 export function withShortHmac<Body extends { readonly hmac: Uint8Array }>(body: Body): Body {
   return { ...body, hmac: body.hmac.subarray(0, HMAC_BYTES + 1) };
 }

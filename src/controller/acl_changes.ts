@@ -92,7 +92,7 @@ class KnownAcls {
   /** Returns false if an equal ACL is known already. */
   add(acl: Acl): boolean {
     const pattern = patternOf(acl);
-    // JSON would escape control characters, and V8 hashes only the length of a text that grows too long.
+    // JSON would escape control characters, and so make keys longer than `long_names.ts` allows for.
     const key = `${acl.principal.length} ${acl.principal}${pattern}`;
     const rules = this.#rules.get(key) ?? new Set(this.#index.of(acl.principal).get(pattern)?.map(ruleOf));
     this.#rules.set(key, rules);

@@ -385,8 +385,8 @@ const SMALL_REQUEST_BYTES_MAX = 64 * 1024;
 /** Further reassignments wait behind others. */
 const MOVE_CONNECTIONS_MAX = 8;
 /**
- * Each line has its own order. So a revocation waits neither until hundreds of topics are created, nor behind requests for
- * tokens, which any user may send.
+ * Each line has its own order. So the revocation of an ACL or a password waits neither until hundreds of topics are created,
+ * nor behind requests for tokens, which any user may send.
  */
 type Line = 'access' | 'tokens' | 'other';
 const LINES: ReadonlyMap<number, Line> = new Map([

@@ -73,7 +73,7 @@ export class ReplicaStalls {
     this.#add(replica, removalTroubleOf(replica));
   }
 
-  /** All leaders share one stall, so each must have waited that long itself. Otherwise a queue of quick syncs would count. */
+  /** All leaders share one stall, so each must have waited `STALL_PATIENCE_MS` itself. Otherwise a queue of quick syncs would count. */
   #syncTroubleOf(leader: LeaderPartition, nowMs: number): ReplicaTrouble | null {
     const offset = leader.offsetOfUnwatchedSync;
     const wait = this.#syncWaits.get(leader);
