@@ -75,7 +75,7 @@ export class RebalanceHistory {
     this.#log.warn('a rebalance waits for members that are busy or gone', {
       group,
       ...namesOf(missing),
-      removedWithinSeconds: Math.round(leftMs / 1000),
+      removedInSeconds: Math.round(leftMs / 1000),
     });
   }
 

@@ -46,7 +46,7 @@ test('while a rebalance waits for a busy member, the log names the member, and a
   const names = `${busy} from ${HOST}`;
   const { message, fields } = groups.lines.at(-1)!;
   match(message, /waits for members/);
-  deepEqual(fields, { group: GROUP, members: 1, names, removedWithinSeconds: 50 });
+  deepEqual(fields, { group: GROUP, members: 1, names, removedInSeconds: 50 });
   equal(newcomer.answer, null);
   groups.pass(50_000);
   equal(newcomer.answer!.errorCode, 0);

@@ -30,7 +30,7 @@ test('a member that keeps revoked partitions is named once, and removed after it
   }
   deepEqual(groups.memberIds, ['b']);
   deepEqual(
-    groups.logged(/waits for/).map(({ names, removedWithinSeconds }) => [names, removedWithinSeconds]),
+    groups.logged(/waits for/).map(({ names, removedInSeconds }) => [names, removedInSeconds]),
     [['a from /10.0.0.1', 10]],
   );
   equal(groups.logged(/max\.poll\.interval\.ms/).length, 1);
