@@ -22,7 +22,7 @@ export const brokersBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  brokersBug('sessions-end-with-election', 3, 'a new controller takes all brokers for silent', /I18/, () =>
+  brokersBug('sessions-end-with-election', 4, 'a new controller takes all brokers for silent', /I18/, () =>
     replaceMethod(
       BrokerSessions.prototype,
       'restart',

@@ -25,7 +25,7 @@ export const clusterBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  clusterBug('answered-before-committed', 35, 'a decision is answered when it is appended', /I1 /, () =>
+  clusterBug('answered-before-committed', 6, 'a decision is answered when it is appended', /I1 /, () =>
     replaceMethod(
       Decisions.prototype,
       'decide',

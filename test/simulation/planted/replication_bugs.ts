@@ -87,7 +87,7 @@ export const replicationBugs: readonly PlantedBug[] = [
           },
       ),
   ),
-  replicationBug('acks-of-all-ignored', 3, 'acks=all is answered like acks=1', DATA, () =>
+  replicationBug('acks-of-all-ignored', 2, 'acks=all is answered like acks=1', DATA, () =>
     replaceMethod(
       LeaderPartition.prototype,
       'append',
@@ -110,7 +110,7 @@ export const replicationBugs: readonly PlantedBug[] = [
   ),
   replicationBug(
     'divergence-not-noticed',
-    7,
+    19,
     'a follower claims that its last record is of the current epoch',
     /I/,
     () => {
@@ -138,7 +138,7 @@ export const replicationBugs: readonly PlantedBug[] = [
   replicationBug('answers-about-isr-ignored', 5, 'a refused proposal of an ISR is never repeated', /I17/, () =>
     replaceMethod(Followers.prototype, 'answered', () => () => {}),
   ),
-  replicationBug('unclean-elections', 20, 'any replica can be elected, although the topic forbids it', DATA, () =>
+  replicationBug('unclean-elections', 64, 'any replica can be elected, although the topic forbids it', DATA, () =>
     replaceMethod(
       ImageView.prototype,
       'topicConfig',
@@ -224,7 +224,7 @@ export const replicationBugs: readonly PlantedBug[] = [
   ),
   replicationBug(
     'truncated-to-the-watermark',
-    1,
+    0,
     'a new follower removes what it does not know to be committed',
     DATA,
     () =>

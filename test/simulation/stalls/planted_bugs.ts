@@ -10,7 +10,7 @@ import { bugIn, replaceMethod, type PlantedBug } from '../planted/planted_bug.ts
 const bug = bugIn('stalls');
 
 export const stallBugs: readonly PlantedBug[] = [
-  bug('fetch-outlives-leader', 76, 'a fetch that has waited reads on under a later leader', /^I3 a fetch/, () =>
+  bug('fetch-outlives-leader', 154, 'a fetch that has waited reads on under a later leader', /^I3 a fetch/, () =>
     misleadReading((plan, { table }) => ({
       table: overlaid(table, {
         snapshot: (slot, row) => {
@@ -21,7 +21,7 @@ export const stallBugs: readonly PlantedBug[] = [
       }),
     })),
   ),
-  bug('fetch-outlives-topic', 7, 'a fetch that has waited keeps the row of a deleted topic', /^I[24] a consumer/, () =>
+  bug('fetch-outlives-topic', 30, 'a fetch that has waited keeps the row of a deleted topic', /^I[24] a consumer/, () =>
     misleadReading((plan, { image }) => ({
       image: overlaid(image, {
         topicById: (id) => plan.topics.find(({ topic }) => topic?.id === id)?.topic ?? undefined,
@@ -30,7 +30,7 @@ export const stallBugs: readonly PlantedBug[] = [
   ),
   bug(
     'plan-outlives-truncation',
-    85,
+    61,
     'compaction overlooks a truncation during its flush',
     /^I7 a consumer misses/,
     () =>
@@ -52,7 +52,7 @@ export const stallBugs: readonly PlantedBug[] = [
   ),
   bug(
     'start-passes-truncation',
-    264,
+    86,
     'the log start in the checkpoint rises during a set-aside',
     /^I1 a log start/,
     letLogStartRise,
