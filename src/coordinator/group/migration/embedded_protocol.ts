@@ -76,7 +76,7 @@ export class EmbeddedProtocol {
     return writer.copyWritten();
   }
 
-  /** Returns the first partitions that one of these lists. franz-go lists its own only under a cooperative strategy. */
+  /** Returns the owned partitions of the first protocol that lists any. franz-go lists them only under a cooperative one. */
   #findOwned(protocols: MemberFacts['protocols']): Partitions {
     for (const { metadata } of protocols) {
       const owned = this.#byTopicId(this.#decode(consumerProtocolSubscription, metadata)?.ownedPartitions ?? []);
