@@ -188,6 +188,7 @@ function openMetadata(
       findOutdatedConfirmation(directories, config, image) ??
       // This comes before `findRefusal`, which would advise giving up the successor, without saying that the logs here are outdated.
       checkDisplaced(ports, directories, directoryCheck.findDisplaced()) ??
+      directoryCheck.findFormattedAgain() ??
       directoryCheck.findRefusal(foundLogs, metadata.member.isLeaderOlder()) ??
       findLoneFutureLog(ports, directories, localReplicas) ??
       describeLackOfSpace(config, metadata, localReplicas);
@@ -286,8 +287,14 @@ function forgetLastStop({ disk, log }: ControlPorts, { all, metadata }: LogDirs)
 }
 
 function markAllRunning({ disk, log }: ControlPorts, { all }: LogDirs): void {
-  for (const { path, failure } of all) {
-    const why = failure === null ? markRunning(disk, path)?.toString() : undefined;
+  const check = (error: DiskError | null): void => {
+    const why = error?.toString();
     if (why !== undefined) log.warn('cannot create a file; restore backups only into an empty log directory', { why });
+  };
+  for (const { path, failure, isUnused } of all) {
+    if (failure !== null) continue;
+    check(markRunning(disk, path));
+    // Without its first mark, a directory would look newly formatted after a power failure.
+    if (isUnused) disk.syncDirectoryLater(path, check);
   }
 }

@@ -80,6 +80,27 @@ export class DirectoryCheck {
     return refusalOfEmptyLeader(this.#config.nodeId, this.#lostLogs(foundLogs), brokers, this.#hasFailed);
   }
 
+  /**
+   * Returns an error message if the metadata has partitions in a directory that no node has run on yet. A format with
+   * `--initial-controllers` has then given it the id of the directory that is lost or not mounted.
+   */
+  findFormattedAgain(): string | null {
+    for (const { id, path, isUnused } of this.#directories.all) {
+      if (!isUnused || this.#config.storage.lostDirectories.includes(id)) continue;
+      const names: string[] = [];
+      for (const { name, state } of this.#partitions((slot) => this.#withoutLog.has(slot))) {
+        if (this.#recordedFor(state) === id) names.push(name);
+      }
+      if (names.length === 0) continue;
+      return (
+        `The log directory ${path} is newly formatted, but has the id of the one that contains ${namesText(names)}. ` +
+        'Mount its disk, and take --initial-controllers out of the start script. If the disk is lost for good, ' +
+        `start once with millrace.lost.directories=${id}: its partitions then start again without records.`
+      );
+    }
+    return null;
+  }
+
   /** Yields the partitions in the chosen rows. The state object is reused. */
   *#partitions(isChosen: (slot: number) => boolean): Iterable<{ slot: number; name: string; state: PartitionValues }> {
     for (const topic of this.#image.topics()) {
@@ -181,10 +202,10 @@ export class DirectoryCheck {
   findGivenUp(): string | null {
     const { lostDirectories } = this.#config.storage;
     if (lostDirectories.length === 0 || this.#hasFailed) return null;
-    const online = this.#onlineIds();
+    const kept = onlineIds(this.#directories.all.filter(({ isUnused }) => !isUnused));
     const names: string[] = [];
     for (const { name, state } of this.#partitions((slot) => this.#withoutLog.has(slot))) {
-      if (this.#originsOf(state).some((id) => lostDirectories.includes(id) && !online.has(id))) names.push(name);
+      if (this.#originsOf(state).some((id) => lostDirectories.includes(id) && !kept.includes(id))) names.push(name);
     }
     return names.length === 0 ? null : namesText(names);
   }

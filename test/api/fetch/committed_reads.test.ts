@@ -60,6 +60,8 @@ function nodeWithTransactions(
   }
   node.start();
   small.runUntil(() => node.state === 'up');
+  // The node is up before it has recovered its logs.
+  world.runFor(1000);
   return { small, firstMs };
 }
 

@@ -171,6 +171,20 @@ test('partitions of a lost directory start again without records, if the adminis
   assert.match(warnings.map(({ fields }) => String(fields.partitions)).join(';'), /^t-\d, t-\d$/);
 });
 
+test('the node does not start on a new disk that was formatted with the id of the former one', () => {
+  const machine = withTopic();
+  const { disk } = machine;
+  unmount(machine);
+  assert.equal(disk.rename('/unmounted/meta.properties', '/other/meta.properties'), null);
+  assert.match(machine.start()!, /^The log directory \/other is newly formatted, .* contains t-\d, t-\d\./);
+  machine.configure(2, [/millrace\.lost\.directories=([\w-]{22})/.exec(machine.start()!)![1]!]);
+  assert.equal(machine.start(), null);
+  assert.ok(machine.node.log.has('warn', 'has given up their log directory'));
+  machine.stop();
+  machine.configure(2);
+  assert.equal(machine.start(), null);
+});
+
 test('the node warns if a directory that it is told to give up works', () => {
   const machine = withTopic();
   const mount = unmount(machine);

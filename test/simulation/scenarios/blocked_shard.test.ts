@@ -201,6 +201,8 @@ test('a shard that was blocked drops an abort whose connection waited to be acce
   using scenario = new TransactionScenario();
   const producer = scenario.init('teller', 1);
   scenario.write(producer, 'first');
+  // Any shard can accept the later connection, and one without connections only sleeps.
+  connect(scenario, 16);
   sendToBlocked(scenario, 3000, []);
   // Node accepts most of the waiting connections only after the first turn.
   scenario.world.runFor(3100);
