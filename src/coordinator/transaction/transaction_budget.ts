@@ -8,11 +8,13 @@ import { isOpen, type Transaction } from './transaction.ts';
  * | what | is rejected from, in parts of `millrace.transactions.bytes.max` |
  * | --- | --- |
  * | a new id | 1 |
- * | a further partition, or a new transaction of a known id | 5/4 |
+ * | a further partition, or a new transaction of a known id | 5/4, if open transactions take 1/4 |
  * | a new epoch, a commit, an abort | never |
  */
 export class TransactionBudget extends MemoryBudget {
   readonly bytesMax: number;
+  /** The part of `usedBytes` that the ends of transactions will free. */
+  readonly open = new MemoryBudget();
   /** True once the shard has logged that ids expire early. */
   hasRemovedEarly = false;
   readonly #loadedBytesMax: number;
@@ -35,17 +37,23 @@ export class TransactionBudget extends MemoryBudget {
 
   allows(current: Transaction | undefined, next: Transaction): boolean {
     if (current === undefined) return this.usedBytes < this.bytesMax;
-    return next.phase !== 'Ongoing' || this.usedBytes < this.bytesMax * (5 / 4);
+    if (next.phase !== 'Ongoing' || this.usedBytes < this.bytesMax * (5 / 4)) return true;
+    // Idle ids take so much only after a takeover. They stay for days, so their producers must be able to go on.
+    return this.open.usedBytes < this.bytesMax / 4;
   }
 }
 
 /** Returns the memory of an id in this state. */
 export function memoryOf(transactionalId: string, transaction: Transaction | undefined): number {
   if (transaction === undefined) return 0;
-  const idBytes = ID_BYTES + 2 * transactionalId.length;
-  if (!isOpen(transaction)) return idBytes;
+  return ID_BYTES + 2 * transactionalId.length + openMemoryOf(transaction);
+}
+
+/** Returns the memory that the end of the transaction will free. */
+export function openMemoryOf(transaction: Transaction | undefined): number {
+  if (transaction === undefined || !isOpen(transaction)) return 0;
   const { topics, nameLength, size } = transaction.partitions;
-  return idBytes + OPEN_BYTES + TOPIC_BYTES * topics.length + nameLength + PARTITION_BYTES * size;
+  return OPEN_BYTES + TOPIC_BYTES * topics.length + nameLength + PARTITION_BYTES * size;
 }
 
 const ID_BYTES = 550;

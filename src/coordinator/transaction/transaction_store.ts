@@ -5,7 +5,7 @@ import { MemoryAccount } from '../memory_budget.ts';
 import { addCount, type Counts } from '../survey.ts';
 import { TimelineMap } from '../timeline.ts';
 import type { Producer, Transaction } from './transaction.ts';
-import { memoryOf, type TransactionBudget } from './transaction_budget.ts';
+import { memoryOf, openMemoryOf, type TransactionBudget } from './transaction_budget.ts';
 import { batchBytesBound, type TransactionRecord } from './transaction_records.ts';
 
 /** The transactional ids of one partition of `__transaction_state`, and the limits on what they may store. */
@@ -16,6 +16,7 @@ export class TransactionStore {
   readonly #budget: TransactionBudget;
   readonly #states: TimelineMap<string, Transaction>;
   readonly #account: MemoryAccount;
+  readonly #openAccount: MemoryAccount;
   /** By producer id. */
   readonly #firstEpochs = new Map<bigint, number>();
   #isClosed = false;
@@ -24,8 +25,10 @@ export class TransactionStore {
     this.#context = context;
     this.#budget = budget;
     this.#account = new MemoryAccount(budget);
+    this.#openAccount = new MemoryAccount(budget.open);
     this.#states = new TimelineMap(context.timeline, (id, old, now) => {
       this.#account.add(memoryOf(id, now) - memoryOf(id, old));
+      this.#openAccount.add(openMemoryOf(now) - openMemoryOf(old));
       if (old !== undefined) addCount(this.phases, old.phase, -1);
       if (now !== undefined) addCount(this.phases, now.phase, 1);
       if (old?.producerId === now?.producerId) return;
@@ -105,6 +108,7 @@ export class TransactionStore {
 
   close(): void {
     this.#account.close();
+    this.#openAccount.close();
     this.#isClosed = true;
   }
 }

@@ -139,3 +139,15 @@ test('a producer whose transaction has timed out in its last epoch is told to ab
   assert.equal(machine.add(producer).error, 'PRODUCER_FENCED');
   assert.equal(machine.add(machine.end(producer, 'abort')).error, 'NONE');
 });
+
+test('known ids go on after a takeover that has filled the budget with idle ones', () => {
+  const machine = new TransactionMachine({ bytesMax: 100_000 });
+  const producer = machine.init(null);
+  for (let n = 0; n < 300; n++) machine.store({ producerId: BigInt(1000 + n) }, `idle-${n}`);
+  machine.failOver();
+  assert.equal(machine.init(null, { id: 'new' }).error, 'COORDINATOR_NOT_AVAILABLE');
+  assert.equal(machine.add(producer, wide(100)).error, 'NONE');
+  assert.equal(machine.add(producer, wide(101)).error, 'COORDINATOR_NOT_AVAILABLE');
+  assert.equal(machine.end(producer, 'commit').error, 'NONE');
+  assert.equal(machine.add(machine.init(null)).error, 'NONE');
+});
