@@ -193,7 +193,7 @@ export class FetchHandler implements ApiHandler {
     }
     this.#stopWaiting(session, host);
     session.advanceEpoch();
-    session.setReadCommitted(plan.readCommitted);
+    session.setReader(plan.readCommitted, plan.replicaEpoch);
     plan.session = session;
     plan.epochAfter = session.epoch;
     this.#planOfSession(request, plan, session, host);

@@ -106,6 +106,7 @@ export class FetchSession {
   readonly #idle: IdlePartitions<SessionPartition>;
   #last: SessionPartition | null = null;
   #readCommitted = false;
+  #replicaEpoch = -1;
   readonly #topics = new Map<string, SessionTopic>();
 
   /** @param idle the idle partitions of all sessions of the shard */
@@ -200,10 +201,14 @@ export class FetchSession {
     this.#append(partition);
   }
 
-  /** Each request states its isolation level. A partition that is idle at its last stable offset may have records behind it. */
-  setReadCommitted(readCommitted: boolean): void {
-    if (readCommitted === this.#readCommitted) return;
+  /**
+   * Notes what each request states, and wakes all partitions if that has changed. One that is idle at its last stable offset
+   * may have records behind it. And a follower that has registered again joins an ISR only once the owner knows its new epoch.
+   */
+  setReader(readCommitted: boolean, replicaEpoch: number): void {
+    if (readCommitted === this.#readCommitted && replicaEpoch === this.#replicaEpoch) return;
     this.#readCommitted = readCommitted;
+    this.#replicaEpoch = replicaEpoch;
     for (const { partitions } of this.#topics.values()) {
       for (const partition of partitions.values()) this.wake(partition);
     }

@@ -106,6 +106,21 @@ test('the owner hears once how much of the logs a follower has, with one call fo
   assert.deepEqual(reported(made), []);
 });
 
+test('the owner of an idle partition hears that the follower has registered again', () => {
+  const made = machine(18);
+  const slot = slotOf(0, 0);
+  const row = made.shard.memory.table.row(slot);
+  row.highWatermark = 10;
+  row.publish();
+  const { sessionId: id } = made.fetch(NEW_SESSION, [{ topic: 0, partition: 0, fetchOffset: 10 }])!;
+  made.shard.memory.followers.write(slot, 0, FOLLOWER.replicaId, 10, 0, FOLLOWER.replicaEpoch);
+  made.fetch({ id, epoch: 1 }, []);
+  reported(made);
+  made.follower = { replicaId: 2, replicaEpoch: 8 };
+  made.fetch({ id, epoch: 2 }, []);
+  assert.deepEqual(reported(made), [{ follower: [2, 8], partitions: [[slot, slot, 5, 10, 10]] }]);
+});
+
 test('only a replica of the partition, registered as it says, may fetch as a follower of its leader', () => {
   const made = machine(18);
   const errorOf = (more: object): number => {
