@@ -25,6 +25,12 @@ export async function configDangers(
       `${topic} needs cleanup.policy=compact, or retention deletes offsets and states that are still in use`,
     );
   }
+  for (const key of ['retention.ms', 'log.retention.ms']) {
+    if (!/^\s*\+?\d{1,3}\s*$/.test(set[key] ?? '')) continue;
+    dangers.push(
+      `${key} counts milliseconds, so ${Number(set[key])} deletes all records, even new ones; a day is 86400000`,
+    );
+  }
   if (topic === SHARE_STATE_LOG) dangers.push(...shareStateDangers({ set, unset }));
   return dangers;
 }

@@ -33,6 +33,12 @@ async function planOnce(
   deadlineWallMs: number,
 ): Promise<DeletedRecords> {
   if (before !== 'end' && 'plan' in before) checkPlannedOnce(before.plan.map((row) => ({ ...row, topic })));
+  if (before !== 'end' && 'timeMs' in before && before.timeMs > cluster.options.clock.wallMs() + CLOCK_SLACK_MS) {
+    throw new AdminError(
+      'invalid',
+      'the time is in the future, so all records would be deleted; check it and its zone',
+    );
+  }
   const found = (await ordinaryTopics(cluster, [topic]))[0]!;
   checkSameTopic(found, topicId);
   if (await isOnlyCompacted(cluster, found)) {
@@ -187,4 +193,6 @@ async function deleteOnce(
 
 /** A plan needs several requests, so it may take this much longer than one. */
 const PLANNING_SLACK_MS = 60_000;
+/** A caller of the JSON API has a clock of its own. */
+const CLOCK_SLACK_MS = 60_000;
 const DELETE_RECORDS = { request: deleteRecordsRequest, response: deleteRecordsResponse };

@@ -13,3 +13,10 @@ test('retention or compaction for the state of share groups is a danger', async 
     deepEqual(await configDangers(cluster, 't', { unset: [key] }), []);
   }
 });
+
+test('a retention that is meant in days or hours is a danger', async () => {
+  const dangersOf = (set: Record<string, string>) => configDangers({} as ClusterClient, 't', { set });
+  match((await dangersOf({ 'retention.ms': '30' })).join(), /^retention.ms counts milliseconds, so 30 deletes/);
+  match((await dangersOf({ 'log.retention.ms': '168' })).join(), /counts milliseconds/);
+  deepEqual(await dangersOf({ 'retention.ms': '1000', 'segment.jitter.ms': '30' }), []);
+});

@@ -108,6 +108,7 @@ describe('commands for topics, brokers and the cluster', { skip: skipOnKafka }, 
     await cli.expect('topic records-delete timed --all --dry-run --yes', /0 +0 +6 +6 +6\n/);
     await cli.expect('topic offsets timed --at 2024-01-02T00:00Z', /0 +0 +6 +6 +2\n/);
     await cli.expect('topic records-delete timed --before-offset 1 --yes', /0 +0 +1 +6 +1\n/);
+    await cli.refuses('topic records-delete timed --before-time 2204-01-02 --yes', /in the future/);
     await cli.expect('topic records-delete timed --before-time 2024-01-02T12:00Z --yes', /0 +1 +4 +6 +3\n/);
     for (const dryRun of [true, false]) {
       const deleted = v.parse(
