@@ -90,8 +90,7 @@ export function quotaWarnings({ user, clientId }: QuotaEntity): string[] {
   }
   if (user?.startsWith('User:')) warnings.push(`a quota takes the name of a user alone; remove User: from "${user}"`);
   const mistake = subjectMistake(`User:${user ?? ''}`);
-  // Unlike a principal, the user of a quota must not begin with its type.
-  if (mistake !== null) warnings.push(`"${user}" ${mistake.replace(', and begin with User:', '')}`);
+  if (mistake !== null) warnings.push(`"${user}" ${mistake}`);
   if (OUTER_SPACE.test(user ?? '')) warnings.push(`the space in "${user}" counts as a part of the name`);
   return [...warnings, ...realmWarnings(user ?? '')];
 }

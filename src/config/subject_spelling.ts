@@ -3,7 +3,8 @@
 /** Completes the sentence "the principal …" if its subject is misspelled. Otherwise returns null. */
 export function subjectMistake(principal: string): string | null {
   if (LABELLED_SUBJECT.test(principal)) {
-    return 'matches no certificate; leave out the label before the subject, and begin with User:';
+    const type = principal.startsWith('User:') ? '' : ', and begin with User:';
+    return `matches no certificate; leave out the label before the subject${type}`;
   }
   if (!/^\s*User:/.test(principal)) return null;
   if (principal.startsWith('User:subject=')) {

@@ -1,5 +1,6 @@
 import {
   NO_PARTITIONS,
+  partitionsOf,
   type CurrentAssignment,
   type HeldPartitions,
   type Partitions,
@@ -105,7 +106,7 @@ export function split(
   return { kept, lost };
 }
 
-export function joined(held: HeldPartitions, added: HeldPartitions): HeldPartitions {
+function joined(held: HeldPartitions, added: HeldPartitions): HeldPartitions {
   if (added.size === 0) return held;
   const all = new Map(held);
   for (const [key, epochs] of added) all.set(key, held.has(key) ? new Map([...held.get(key)!, ...epochs]) : epochs);
@@ -119,3 +120,8 @@ function put(held: Growing, key: string, partition: number, epoch: number): void
 }
 
 const NOTHING: ReadonlySet<number> = new Set();
+
+/** Returns what a member owns. A partition is the member's until it has confirmed the revocation. */
+export function ownedIn({ assigned, revoked }: CurrentAssignment): Partitions {
+  return partitionsOf(joined(assigned, revoked));
+}

@@ -1,9 +1,9 @@
 import { ErrorCode } from '../../../protocol/errors.ts';
 import type { consumerGroupDescribeResponse } from '../../../protocol/schema/69_consumer_group_describe.ts';
 import type { Encodable } from '../../../protocol/schema_language.ts';
-import { NO_PARTITIONS, partitionsOf } from '../assigned/assignment.ts';
+import { NO_PARTITIONS } from '../assigned/assignment.ts';
 import { withTopicNames } from '../assigned/descriptions.ts';
-import { joined } from '../assigned/reconciliation.ts';
+import { ownedIn } from '../assigned/reconciliation.ts';
 import type { TopicNames } from '../topic_names.ts';
 import { isClassic, type ConsumerGroup } from './consumer_group.ts';
 import { expressionOf } from './subscription.ts';
@@ -14,18 +14,17 @@ type DescribedMember = DescribedConsumers['members'][number];
 
 export function describedConsumers(group: ConsumerGroup, assignorName: string, topics: TopicNames): DescribedConsumers {
   const members = Array.from(group.members.entries(), ([memberId, member]): DescribedMember => {
-    const { epoch, assigned, revoked } = group.currentOf(memberId);
+    const current = group.currentOf(memberId);
     return {
       memberId,
       instanceId: member.instanceId,
       rackId: member.rackId,
-      memberEpoch: epoch,
+      memberEpoch: current.epoch,
       clientId: member.clientId,
       clientHost: member.clientHost,
       subscribedTopicNames: member.subscribedTopicNames,
       subscribedTopicRegex: expressionOf(member),
-      // A partition is the member's until it has confirmed the revocation.
-      assignment: withTopicNames(partitionsOf(joined(assigned, revoked)), topics),
+      assignment: withTopicNames(ownedIn(current), topics),
       targetAssignment: withTopicNames(group.targets.get(memberId) ?? NO_PARTITIONS, topics),
       memberType: isClassic(member) ? MemberType.classic : MemberType.consumer,
     };

@@ -51,7 +51,10 @@ export class EmbeddedProtocol {
       classicMemberMetadata: { sessionTimeoutMs, supportedProtocols: [...protocols] },
     };
     const owned = this.#byTopicId(ownedPartitions);
-    return { member, owned: owned.size > 0 ? owned : this.#findOwned(protocols) };
+    return {
+      member,
+      owned: owned.size > 0 ? owned : this.#findOwned(protocols.filter((one) => one.metadata !== metadata)),
+    };
   }
 
   /** Returns null if the bytes are no assignment. A member that has not got one yet has no bytes. */

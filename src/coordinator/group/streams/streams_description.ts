@@ -1,8 +1,8 @@
 import { ErrorCode } from '../../../protocol/errors.ts';
 import type { streamsGroupDescribeResponse } from '../../../protocol/schema/89_streams_group_describe.ts';
 import type { Encodable } from '../../../protocol/schema_language.ts';
-import { NO_PARTITIONS, partitionsOf, type Partitions } from '../assigned/assignment.ts';
-import { joined } from '../assigned/reconciliation.ts';
+import { NO_PARTITIONS } from '../assigned/assignment.ts';
+import { ownedIn } from '../assigned/reconciliation.ts';
 import type { Layout, Layouts } from './layouts.ts';
 import type { StreamsGroup } from './streams_group.ts';
 import { taskLists } from './tasks.ts';
@@ -28,19 +28,13 @@ export function describedStreams(group: StreamsGroup, layouts: Layouts, wantsNod
       memberEpoch: group.currentOf(memberId).epoch,
       taskOffsets: group.taskOffsets.of(memberId).taskOffsets,
       taskEndOffsets: group.taskOffsets.of(memberId).taskEndOffsets,
-      assignment: taskLists(ownedBy(group, memberId)),
+      assignment: taskLists(ownedIn(group.currentOf(memberId))),
       targetAssignment: taskLists(group.targets.get(memberId) ?? NO_PARTITIONS),
       isClassic: false,
     })),
     topologyDescriptionStatus: wantsNodes ? NOT_STORED : NOT_REQUESTED,
     assignorName: 'sticky',
   };
-}
-
-/** A task is the member's until it has confirmed the revocation. */
-function ownedBy(group: StreamsGroup, memberId: string): Partitions {
-  const { assigned, revoked } = group.currentOf(memberId);
-  return partitionsOf(joined(assigned, revoked));
 }
 
 /** Once the group is ready, its internal topics are shown with the partitions that they have. */
