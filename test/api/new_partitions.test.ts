@@ -186,7 +186,7 @@ test('in a cluster, records with acks=0 wait for an unknown topic, and those beh
     assert.equal(shard.appendsHere.length, appears ? 400 : 200);
     while (shard.appendsHere.length > 0) answerNext(shard.appendsHere, 0, 0);
     shard.settle();
-    assert.equal(socket.hasEnded, !appears);
+    assert.equal(socket.isDestroyed, !appears);
     shard.assertIdle();
   }
 });
@@ -204,7 +204,7 @@ test('a quota does not keep a connection open that discards its input, but pause
   while (shard.appendsHere.length > 0) answerNext(shard.appendsHere, 0, 0);
   shard.connect().deliver(produceFrame(1, [0], 0));
   shard.settle();
-  assert.equal(socket.hasEnded, true);
+  assert.equal(socket.isDestroyed, true);
   assert.equal(shard.appendsHere.length, 0);
 });
 
@@ -230,7 +230,7 @@ test('a request that exceeds its quota and waits in vain costs no records behind
   assert.equal(shard.appendsHere.length, 2);
   while (shard.appendsHere.length > 0) answerNext(shard.appendsHere, 0, 0);
   shard.settle();
-  assert.equal(socket.hasEnded, true);
+  assert.equal(socket.isDestroyed, true);
   shard.assertIdle();
 });
 

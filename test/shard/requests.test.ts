@@ -216,13 +216,13 @@ test('acks=0 gets no response, and a failure ends the connection', () => {
   answerNext(shard.appendsHere, 0, 1);
   shard.settle();
   assert.equal(socket.takeSent().length, 0);
-  assert.equal(socket.hasEnded, false);
+  assert.equal(socket.isDestroyed, false);
   socket.deliver(produceFrame(2, [HERE], 0));
   shard.settle();
   answerNext(shard.appendsHere, ErrorCode.NOT_LEADER_OR_FOLLOWER, -1);
   shard.settle();
   assert.equal(socket.takeSent().length, 0);
-  assert.equal(socket.hasEnded, true);
+  assert.equal(socket.isDestroyed, true, 'a client that only writes would not notice the end of one side');
   socket.close();
   shard.assertIdle();
 });

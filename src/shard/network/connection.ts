@@ -76,6 +76,8 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
   lacksRoomSinceMs = Infinity;
   /** True once a Produce request has had its turn under the quotas. */
   hasProduced = false;
+  /** True once a Produce request with acks=0 is done. Such a client may never read, and then misses the end of this side. */
+  mayOnlyWrite = false;
   /** True once `LateRequests` has seen a change of this connection. */
   hasSentChange = false;
   /** See `RequestOrigin`. -1 before the first request. */
@@ -250,6 +252,7 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
     if (this.#oldest === null) this.#newest = null;
     request.next = null;
     this.begun--;
+    this.mayOnlyWrite ||= request.silent && request.apiKey === ApiKey.Produce;
     this.#responseBytes -= request.responseBytes;
     return request;
   }

@@ -356,7 +356,8 @@ export class Connections {
   /**
    * Ends a connection in order, after its responses. If the socket were closed with unread bytes in it, the kernel
    * would reset the connection, and the client could lose responses. So this side is closed first, and what still
-   * arrives is discarded until the client closes its side too.
+   * arrives is discarded until the client closes its side too. Only a client with acks=0 needs the reset: it would go on
+   * sending records until a write fails.
    */
   finish(connection: Connection): void {
     if (!connection.isOpen) return;
@@ -364,7 +365,9 @@ export class Connections {
     if (connection.hasEnded && !connection.socket.holdsWrittenBytes) return this.close(connection);
     connection.finish();
     const end = (): void => {
-      if (this.#open.has(connection.id)) connection.socket.end();
+      if (!this.#open.has(connection.id)) return;
+      if (connection.mayOnlyWrite && !connection.socket.holdsWrittenBytes) this.close(connection);
+      else connection.socket.end();
     };
     if (connection.login === null) end();
     else connection.login.whenMayEnd(end);
@@ -496,7 +499,7 @@ export class Connections {
         this.drop(connection, 'its client has gone, and its records with acks=0 have waited too long');
       } else if (!connection.isOpen) {
         // The client has got all responses, or at least the kernel has them. It does not close its side.
-        const isDone = idleMs >= SILENCE_MS_MAX && !connection.socket.holdsWrittenBytes;
+        const isDone = (idleMs >= SILENCE_MS_MAX || connection.mayOnlyWrite) && !connection.socket.holdsWrittenBytes;
         if (isDone || nowMs - connection.finishedMs >= FINISH_MS_MAX) this.close(connection);
       } else if (connection.isBlocked) {
         if (connection.stalledMs(nowMs) >= STALL_MS_MIN) stalled.push(connection);
