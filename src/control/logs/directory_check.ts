@@ -85,20 +85,20 @@ export class DirectoryCheck {
    * `--initial-controllers` has then given it the id of the directory that is lost or not mounted.
    */
   findFormattedAgain(): string | null {
-    for (const { id, path, isUnused } of this.#directories.all) {
-      if (!isUnused || this.#config.storage.lostDirectories.includes(id)) continue;
-      const names: string[] = [];
-      for (const { name, state } of this.#partitions((slot) => this.#withoutLog.has(slot))) {
-        if (this.#recordedFor(state) === id) names.push(name);
-      }
-      if (names.length === 0) continue;
-      return (
-        `The log directory ${path} is newly formatted, but has the id of the one that contains ${namesText(names)}. ` +
-        'Mount its disk, and take --initial-controllers out of the start script. If the disk is lost for good, ' +
-        `start once with millrace.lost.directories=${id}: its partitions then start again without records.`
-      );
+    const { roles, quorum } = this.#config;
+    const { id, path, isUnused } = this.#directories.metadata;
+    if (!isUnused || !roles.includes('controller') || quorum.hasStaticVoters) return null;
+    const names: string[] = [];
+    for (const { name, state } of this.#partitions((slot) => this.#withoutLog.has(slot))) {
+      if (this.#recordedFor(state) === id) names.push(name);
     }
-    return null;
+    if (names.length === 0) return null;
+    // No setting confirms this. With one id on two disks, the former disk could return unnoticed, and hide the newer records.
+    return (
+      `The log directory ${path} is newly formatted, but has the id of the one that contains ${namesText(names)}. ` +
+      'Mount its disk, and take --initial-controllers out of the start script. If the disk is lost for good, empty the ' +
+      "directory, format it with --no-initial-controllers, and follow 'Replace a node that has lost its data' in docs/cluster.md."
+    );
   }
 
   /** Yields the partitions in the chosen rows. The state object is reused. */
@@ -202,10 +202,10 @@ export class DirectoryCheck {
   findGivenUp(): string | null {
     const { lostDirectories } = this.#config.storage;
     if (lostDirectories.length === 0 || this.#hasFailed) return null;
-    const kept = onlineIds(this.#directories.all.filter(({ isUnused }) => !isUnused));
+    const online = this.#onlineIds();
     const names: string[] = [];
     for (const { name, state } of this.#partitions((slot) => this.#withoutLog.has(slot))) {
-      if (this.#originsOf(state).some((id) => lostDirectories.includes(id) && !kept.includes(id))) names.push(name);
+      if (this.#originsOf(state).some((id) => lostDirectories.includes(id) && !online.has(id))) names.push(name);
     }
     return names.length === 0 ? null : namesText(names);
   }

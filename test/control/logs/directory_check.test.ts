@@ -172,17 +172,25 @@ test('partitions of a lost directory start again without records, if the adminis
 });
 
 test('the node does not start on a new disk that was formatted with the id of the former one', () => {
-  const machine = withTopic();
-  const { disk } = machine;
-  unmount(machine);
-  assert.equal(disk.rename('/unmounted/meta.properties', '/other/meta.properties'), null);
-  assert.match(machine.start()!, /^The log directory \/other is newly formatted, .* contains t-\d, t-\d\./);
-  machine.configure(2, [/millrace\.lost\.directories=([\w-]{22})/.exec(machine.start()!)![1]!]);
+  const machine = new Machine(1);
+  const { disk, node } = machine;
+  const { quorum } = node.config;
+  node.config = { ...node.config, quorum: { ...quorum, hasStaticVoters: false } };
   assert.equal(machine.start(), null);
-  assert.ok(machine.node.log.has('warn', 'has given up their log directory'));
+  machine.createTopic();
   machine.stop();
-  machine.configure(2);
-  assert.equal(machine.start(), null);
+  assert.equal(disk.rename('/data', '/unmounted'), null);
+  assert.equal(disk.makeDirectory('/data'), null);
+  // In a larger cluster, the format writes the id, and the leader sends the metadata.
+  for (const name of ['meta.properties', METADATA_TOPIC_DIRECTORY]) {
+    assert.equal(disk.rename(`/unmounted/${name}`, `/data/${name}`), null);
+  }
+  for (let attempt = 0; attempt < 2; attempt++) {
+    assert.match(
+      machine.start()!,
+      /^The log directory \/data is newly formatted, .* contains t-0, .*--no-initial-controllers/,
+    );
+  }
 });
 
 test('the node warns if a directory that it is told to give up works', () => {
