@@ -391,7 +391,8 @@ function readTransactions(values: ConfigValues, machine: MachineFacts, shards: n
     addPartitionsBackoffMsMax: values.number('add.partitions.to.txn.retry.backoff.max.ms'),
     bytesMax,
     // As for groups, a shard takes over from brokers that fail.
-    loadedBytesMax: Math.max(2 * bytesMax, 256 * MIB),
+    // Two shards at their limit of 5/4.
+    loadedBytesMax: Math.max(2.5 * bytesMax, 256 * MIB),
   };
 }
 

@@ -38,8 +38,9 @@ export class TransactionBudget extends MemoryBudget {
   allows(current: Transaction | undefined, next: Transaction): boolean {
     if (current === undefined) return this.usedBytes < this.bytesMax;
     if (next.phase !== 'Ongoing' || this.usedBytes < this.bytesMax * (5 / 4)) return true;
-    // Idle ids take so much only after a takeover. They stay for days, so their producers must be able to go on.
-    return this.open.usedBytes < this.bytesMax / 4;
+    // Idle ids take so much after a takeover. They stay for days, so their producers must be able to go on.
+    // But the next start must be able to load what they write.
+    return this.open.usedBytes < this.bytesMax / 4 && this.usedBytes + openMemoryOf(next) <= this.#loadedBytesMax;
   }
 }
 

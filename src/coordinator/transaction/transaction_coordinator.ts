@@ -138,7 +138,11 @@ export class TransactionCoordinator implements CoordinatorState<TransactionRecor
       if (errorCode === ErrorCode.NONE) return committed();
       if (!isTooLarge(errorCode)) return respond(storageErrorForClient(errorCode));
       // `admit` has checked the partitions, so the topic's limit is the cause. The producer retries until that is raised.
-      this.#context.stalls.rejected('size', LIMIT_TOO_LOW, { transactionalId: id });
+      // `OpenTransactions` reports an open one. Two messages by turns would never last long enough to be logged.
+      const current = this.store.latest(id);
+      if (current === undefined || !isOpen(current)) {
+        this.#context.stalls.rejected('size', LIMIT_TOO_LOW, { transactionalId: id });
+      }
       respond(ErrorCode.COORDINATOR_NOT_AVAILABLE);
     });
   }

@@ -89,7 +89,7 @@ class Listing {
     const matchSteps = (this.#pattern?.size ?? 0) * (transactionalId.length + 1);
     this.isTooCostly = matchSteps > MATCH_STEPS_MAX;
     if (!this.isTooCostly && (this.#pattern?.matches(transactionalId) ?? true)) {
-      this.#bytes += transactionalId.length + ENTRY_BYTES_MAX;
+      this.#bytes += (BEYOND_ASCII.test(transactionalId) ? 3 : 1) * transactionalId.length + ENTRY_BYTES_MAX;
       this.found.push({ transactionalId, producerId, transactionState: phase });
     }
     return 1 + matchSteps / MATCH_STEPS_A_UNIT;
@@ -112,3 +112,4 @@ const ENTRY_BYTES_MAX = 27;
 /** A million steps took 15 ms. */
 const MATCH_STEPS_MAX = 1_000_000;
 const MATCH_STEPS_A_UNIT = 64;
+const BEYOND_ASCII = /[\u0080-\uffff]/;

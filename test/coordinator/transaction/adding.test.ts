@@ -151,3 +151,12 @@ test('known ids go on after a takeover that has filled the budget with idle ones
   assert.equal(machine.end(producer, 'commit').error, 'NONE');
   assert.equal(machine.add(machine.init(null)).error, 'NONE');
 });
+
+test('open transactions do not take more than the next start can load', () => {
+  const machine = new TransactionMachine({ bytesMax: 100_000, loadedBytesMax: 180_000 });
+  const producer = machine.init(null);
+  for (let n = 0; n < 300; n++) machine.store({ producerId: BigInt(1000 + n) }, `idle-${n}`);
+  machine.failOver();
+  assert.equal(machine.add(producer, wide(50)).error, 'COORDINATOR_NOT_AVAILABLE');
+  assert.equal(machine.add(producer, wide(5)).error, 'NONE');
+});
