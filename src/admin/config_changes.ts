@@ -5,7 +5,7 @@ import { DEFAULT_REPLICAS_KEY, STORED_REPLICAS_KEY } from '../config/replica_def
 import { AdminError, orFailure } from './admin_error.ts';
 import { gatherFromBrokers } from './brokers.ts';
 import type { ClusterClient } from './cluster_client.ts';
-import { configDangers } from './config_dangers.ts';
+import { configDangers, retentionDangers } from './config_dangers.ts';
 import { brokerFor, configOrigins, describeConfigs, writeConfigs, type ConfigOwner } from './configs.ts';
 import { checkedName, checkTopicId } from './partitions.ts';
 import type { ChangedConfigs, ConfigChange, ConfigEntry } from './shapes/configs.ts';
@@ -33,6 +33,7 @@ export async function alterConfigs(
     : [...(await kafkaSecurityWarnings(cluster, owner, set)), ...(await fallbackWarnings(cluster, owner, unset))];
   const topic = 'topic' in owner ? checkedName(owner.topic) : null;
   const dangers = isDefault || topic !== null ? await configDangers(cluster, topic, change) : [];
+  dangers.push(...retentionDangers(change));
   if (confirm && dangers.length > 0 && !dryRun) {
     await writeConfigs(cluster, owner, { ...change, dryRun: true });
     await confirm(dangers);

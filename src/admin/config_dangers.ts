@@ -25,14 +25,18 @@ export async function configDangers(
       `${topic} needs cleanup.policy=compact, or retention deletes offsets and states that are still in use`,
     );
   }
-  for (const key of ['retention.ms', 'log.retention.ms']) {
-    if (!/^\s*\+?\d{1,3}\s*$/.test(set[key] ?? '')) continue;
-    dangers.push(
-      `${key} counts milliseconds, so ${Number(set[key])} deletes all records, even new ones; a day is 86400000`,
-    );
-  }
   if (topic === SHARE_STATE_LOG) dangers.push(...shareStateDangers({ set, unset }));
   return dangers;
+}
+
+/** Warns of a retention below one second, which is mostly meant in hours or days. */
+export function retentionDangers({ set = {} }: ConfigChange): string[] {
+  return ['retention.ms', 'log.retention.ms']
+    .filter((key) => /^\s*(?:\+?0*\d{1,3}|-0+)\s*$/.test(set[key] ?? ''))
+    .map(
+      (key) =>
+        `${key} counts milliseconds, so with ${Number(set[key])}, cleanup.policy=delete removes even new records; a day is 86400000`,
+    );
 }
 
 /** Apache Kafka's share coordinator trims this log itself. It stores several updates under one key, and needs them all. */

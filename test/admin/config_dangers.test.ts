@@ -1,7 +1,7 @@
 import { deepEqual, match } from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ClusterClient } from '../../src/admin/cluster_client.ts';
-import { configDangers } from '../../src/admin/config_dangers.ts';
+import { configDangers, retentionDangers } from '../../src/admin/config_dangers.ts';
 
 test('retention or compaction for the state of share groups is a danger', async () => {
   const [cluster, topic] = [{} as ClusterClient, '__share_group_state'];
@@ -14,9 +14,8 @@ test('retention or compaction for the state of share groups is a danger', async 
   }
 });
 
-test('a retention that is meant in days or hours is a danger', async () => {
-  const dangersOf = (set: Record<string, string>) => configDangers({} as ClusterClient, 't', { set });
-  match((await dangersOf({ 'retention.ms': '30' })).join(), /^retention.ms counts milliseconds, so 30 deletes/);
-  match((await dangersOf({ 'log.retention.ms': '168' })).join(), /counts milliseconds/);
-  deepEqual(await dangersOf({ 'retention.ms': '1000', 'segment.jitter.ms': '30' }), []);
+test('a retention that is meant in days or hours is a danger', () => {
+  match(retentionDangers({ set: { 'retention.ms': '0030' } }).join(), /^retention.ms counts milliseconds, so with 30,/);
+  match(retentionDangers({ set: { 'log.retention.ms': '168' } }).join(), /counts milliseconds/);
+  deepEqual(retentionDangers({ set: { 'retention.ms': '1000', 'segment.jitter.ms': '30' } }), []);
 });
