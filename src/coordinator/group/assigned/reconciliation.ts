@@ -106,6 +106,11 @@ export function split(
   return { kept, lost };
 }
 
+/** Returns what a member owns. A partition is the member's until it has confirmed the revocation. */
+export function ownedIn({ assigned, revoked }: CurrentAssignment): Partitions {
+  return partitionsOf(joined(assigned, revoked));
+}
+
 function joined(held: HeldPartitions, added: HeldPartitions): HeldPartitions {
   if (added.size === 0) return held;
   const all = new Map(held);
@@ -120,8 +125,3 @@ function put(held: Growing, key: string, partition: number, epoch: number): void
 }
 
 const NOTHING: ReadonlySet<number> = new Set();
-
-/** Returns what a member owns. A partition is the member's until it has confirmed the revocation. */
-export function ownedIn({ assigned, revoked }: CurrentAssignment): Partitions {
-  return partitionsOf(joined(assigned, revoked));
-}

@@ -88,7 +88,8 @@ export class ConsumerGroups {
     });
     this.#dropped = new DroppedTopics(
       this.members.confirmations,
-      (group, member, id) => options.topics.byId(id) !== undefined && this.#interest(group, member, id) === 'none',
+      (group, member, id) =>
+        options.topics.byId(id) !== undefined && this.#interest(group, member, id) !== 'subscribed',
     );
   }
 

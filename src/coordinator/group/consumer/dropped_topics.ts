@@ -3,7 +3,7 @@ import type { Confirmations } from '../assigned/confirmations.ts';
 import type { ConsumerGroup } from './consumer_group.ts';
 import type { ConsumerMember } from './consumer_records.ts';
 
-/** Whether the topic exists, and the member does not subscribe to it. */
+/** Whether the topic exists, and the member does not subscribe to it or may not describe it. */
 type IsUnwanted = (group: ConsumerGroup, member: ConsumerMember, topicId: string) => boolean;
 
 /**
