@@ -238,7 +238,11 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
         `cluster, add controller to process.roles. Otherwise it has begun a second history, so stop it. ${GIVE_UP_HISTORY}`
       );
     }
-    if (member.isLed) return `reading the metadata from controller ${this.leadership.leaderId}`;
+    const { leaderId } = this.leadership;
+    if (member.isLed) {
+      const leads = leaderId === this.#options.config.nodeId;
+      return leads ? 'waiting for the first commit as leader' : `reading the metadata from controller ${leaderId}`;
+    }
     const { disagreement, knowsOfElection } = member.consensus;
     if (disagreement !== null) {
       return `waiting for a leader with the history of this node; node ${disagreement.leaderId} leads, but ${disagreement.why}`;

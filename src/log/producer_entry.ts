@@ -69,11 +69,6 @@ export class ProducerEntry {
     return this.#count === 0 ? -1 : this.#at(0, LAST_OFFSET);
   }
 
-  /** Last offset minus first offset of the last batch. */
-  get lastOffsetDelta(): number {
-    return this.#count === 0 ? 0 : this.#at(0, OFFSET_DELTA);
-  }
-
   get isInTransaction(): boolean {
     return this.transactionFirstOffset >= 0;
   }
