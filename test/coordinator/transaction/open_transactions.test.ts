@@ -95,6 +95,18 @@ test('an abort that no longer fits into a batch is reported, and written when it
   assert.equal(machine.state(), 'CompleteAbort 100/1');
 });
 
+test('a commit that no longer fits into a batch keeps one message while its producer retries', (context) => {
+  const machine = new TransactionMachine();
+  const producer = machine.begin();
+  const cleared = context.mock.method(machine.stalls, 'delete');
+  machine.log.batchBytesMax = 100;
+  for (let attempt = 0; attempt < 2; attempt++) {
+    assert.equal(machine.end(producer, 'commit').error, 'COORDINATOR_NOT_AVAILABLE');
+    assert.match(machine.stalled, /cannot end because its record no longer fits/);
+  }
+  assert.equal(cleared.mock.callCount(), 0);
+});
+
 test('after a time-out, a producer recovers at level 2, also with the next coordinator, and is fenced below', () => {
   const outcomes = [1, 2].map((level) => {
     const machine = Object.assign(new TransactionMachine(), { level });

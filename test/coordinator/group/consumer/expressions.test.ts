@@ -173,6 +173,17 @@ test('a member is fenced if a search that has not ended may match an unconfirmed
   equal(member.send({ ...JOIN, ...ORDERS }).answer!.errorCode, ErrorCode.NONE);
 });
 
+test('a repeated report does not free an unconfirmed topic that an ACL has hidden since', () => {
+  const groups = new ConsumerMachine();
+  const a = groups.start('a', ORDERS, 'User:guest');
+  deepEqual(a.topics, [TOPIC]);
+  groups.cluster.hidden.add(`User:guest ${TOPIC}`);
+  groups.addTopic('unrelated');
+  groups.pass(1000);
+  const repeated = { ...JOIN, ...ORDERS, memberId: 'a', memberEpoch: a.epoch };
+  equal(a.send(repeated).answer!.errorCode, ErrorCode.FENCED_MEMBER_EPOCH);
+});
+
 test('no offset expires while an ACL keeps a topic out of an expression, also under a new coordinator', () => {
   const groups = new ConsumerMachine({ retentionMs: 1000, checkIntervalMs: 2000 });
   groups.addTopic('unread');
