@@ -29,7 +29,7 @@ export const REPORT_NEEDED = rejection(
 );
 export const DROPPED_UNCONFIRMED = rejection(
   ErrorCode.FENCED_MEMBER_EPOCH,
-  'The member may still be taking partitions of a topic that it has dropped. It must join again.',
+  'The member may still be taking partitions of a topic that it has dropped or may not describe. It must join again.',
 );
 
 /** Reports the stall of a used-up budget, and returns the rejection for the member. */

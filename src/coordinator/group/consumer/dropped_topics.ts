@@ -7,7 +7,7 @@ import type { ConsumerMember } from './consumer_records.ts';
 type IsUnwanted = (group: ConsumerGroup, member: ConsumerMember, topicId: string) => boolean;
 
 /**
- * Finds members that unsubscribe from a topic before they have confirmed its partitions.
+ * Finds members that unsubscribe from a topic, or lose it to an ACL, before they have confirmed its partitions.
  *
  * The application may be taking such a partition right now, in its rebalance callback. Or the client may ignore the partition,
  * and never report it. The reports look the same in both cases. Only a fresh report that the client sends after it has heard of
@@ -37,7 +37,9 @@ export class DroppedTopics {
   /** Whether the report comes before the revocation of a dropped topic. It then confirms partitions, but must free none. */
   isPremature(group: ConsumerGroup, memberId: string, member: ConsumerMember, reported: Reported): boolean {
     const { assigned, revoked } = group.currentOf(memberId);
-    if (reported === null || !this.#hasUnwanted(group, [member], assigned, reported)) return false;
+    // Only the stored member has a user, whose ACLs can hide a topic.
+    const versions = [group.members.get(memberId)!, member];
+    if (reported === null || !this.#hasUnwanted(group, versions, assigned, reported)) return false;
     this.#confirmations.heard(revoked, reported);
     return true;
   }

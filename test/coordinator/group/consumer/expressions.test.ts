@@ -184,6 +184,18 @@ test('a repeated report does not free an unconfirmed topic that an ACL has hidde
   equal(a.send(repeated).answer!.errorCode, ErrorCode.FENCED_MEMBER_EPOCH);
 });
 
+test('an earlier report does not free an unconfirmed topic that an ACL has hidden since', () => {
+  const groups = new ConsumerMachine();
+  const a = groups.start('a', ORDERS, 'User:guest');
+  const b = groups.start('b');
+  groups.cluster.hidden.add(`User:guest ${TOPIC}`);
+  groups.addTopic('unrelated');
+  groups.pass(1000);
+  a.send({ topicPartitions: [] });
+  b.beat();
+  deepEqual(b.topics, []);
+});
+
 test('no offset expires while an ACL keeps a topic out of an expression, also under a new coordinator', () => {
   const groups = new ConsumerMachine({ retentionMs: 1000, checkIntervalMs: 2000 });
   groups.addTopic('unread');
