@@ -7,6 +7,7 @@ import type { Threads } from '../port/threads.ts';
 import { ApiKey } from '../protocol/api_keys.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import { readRequestHeader, RequestHeader } from '../protocol/headers.ts';
+import { isProduceWithoutAcks } from '../protocol/produce_walker.ts';
 import type { Arena } from '../shared-memory/arena.ts';
 import { counter, type CounterBlock } from '../shared-memory/counters.ts';
 import type { RequestCountBlock } from '../shared-memory/request_counts.ts';
@@ -341,6 +342,8 @@ export class Dispatcher {
       if (!isProduce && !NOT_COUNTED.has(header.apiKey)) api.countDecoded(request);
       if (isProduce && !connection.hasPausedRequest) api.countProduce(request);
     }
+    // A refused Produce has not reached the handler that reads its acks.
+    if (request.closes) connection.mayOnlyWrite ||= isProduceWithoutAcks(this.#arena.view, place, length);
     api.handled(request);
     this.#stage.endRequest();
   }

@@ -76,7 +76,7 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
   lacksRoomSinceMs = Infinity;
   /** True once a Produce request has had its turn under the quotas. */
   hasProduced = false;
-  /** True once a Produce request with acks=0 is done. Such a client may never read, and then misses the end of this side. */
+  /** True once a Produce request with acks=0 is done or refused. Such a client may never read, and then misses the end of this side. */
   mayOnlyWrite = false;
   /** True once `LateRequests` has seen a change of this connection. */
   hasSentChange = false;
@@ -296,7 +296,8 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
     this.frames.push(place, length);
   }
 
-  badSize(size: number, landing: Uint8Array, length: number): void {
+  badSize(size: number, landing: Uint8Array, length: number, head: Uint8Array): void {
+    this.mayOnlyWrite ||= isProduceWithoutAcks(new DataView(head.buffer), head.byteOffset, head.length);
     const { frameBytesMax } = this.#receiver;
     const limit = this.isStranger
       ? ` before a login; ${frameBytesMax} are allowed now, and sasl.server.max.receive.size for a token`

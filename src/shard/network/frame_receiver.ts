@@ -175,7 +175,7 @@ export class FrameReceiver {
       this.#admission.leave(this);
       if (size < 0 || size > this.frameBytesMax) {
         const received = landing.subarray(this.#landingAt);
-        return this.#sink.badSize(size, received, length);
+        return this.#sink.badSize(size, received, length, landing.subarray(at, end));
       }
       const here = end - at;
       if (size <= here) {
@@ -256,9 +256,9 @@ export interface FrameSink {
   frame(start: number, length: number): void;
   /**
    * Reports an invalid frame size. `landing[0, length)` are the bytes that came with it, to guess what the client
-   * speaks.
+   * speaks. `head` is what has arrived of the frame itself.
    */
-  badSize(size: number, landing: Uint8Array, length: number): void;
+  badSize(size: number, landing: Uint8Array, length: number, head: Uint8Array): void;
   /** Counts bytes copied out of the landing buffer. */
   copied(bytes: number): void;
   /** Closes the connection. */

@@ -53,6 +53,22 @@ test('a connection that ends waits while TLS holds its last response, but not fo
   assert.deepEqual(afterSeconds(20), [true, true]);
 });
 
+test('a client is closed at once if its first Produce with acks=0 is refused, because it may never read', () => {
+  const withAcks = (acks: number, spoil: (frame: DataView) => void): boolean => {
+    const shard = new SmallShard();
+    const socket = shard.connect();
+    const frame = produceFrame(1, [HERE], acks).slice();
+    spoil(new DataView(frame.buffer, frame.byteOffset));
+    socket.deliver(frame);
+    shard.settle();
+    return socket.isDestroyed;
+  };
+  const tooLarge = (frame: DataView): void => frame.setInt32(0, 0x7fff_ffff);
+  const unknownVersion = (frame: DataView): void => frame.setInt16(6, 99);
+  for (const spoil of [tooLarge, unknownVersion])
+    assert.deepEqual([withAcks(0, spoil), withAcks(1, spoil)], [true, false]);
+});
+
 test('a client that never stops sending is closed after half a minute', () => {
   const shard = new SmallShard();
   const socket = shard.connect();
