@@ -263,7 +263,8 @@ export class OffsetCommits {
     }
     const knowsEpochs = isTransactional || client.apiVersion >= PLAIN.memberEpochsFrom || group.speaksClassic(memberId);
     if (!knowsEpochs && group.members.get(memberId) !== undefined) return ErrorCode.UNSUPPORTED_VERSION;
-    const errorCode = ownershipError(group, memberId, epoch, knownPartitions(request, partitions), isTransactional);
+    const known = knownPartitions(request, partitions);
+    const errorCode = ownershipError(group, memberId, epoch, known, isTransactional, this.#options.topics);
     // The client only hears that its epoch is wrong, and no new epoch helps it.
     if (errorCode !== ErrorCode.NONE && epochError(group, memberId, epoch) === ErrorCode.NONE) {
       this.#options.warnings.warn(group.id, client, NOT_ASSIGNED);

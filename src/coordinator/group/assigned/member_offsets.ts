@@ -1,7 +1,8 @@
 /** Which offsets a member may commit and fetch. */
 import { ErrorCode } from '../../../protocol/errors.ts';
-import type { NamedTopic } from '../topic_names.ts';
+import type { NamedTopic, TopicNames } from '../topic_names.ts';
 import type { AssignedGroup } from './assigned_group.ts';
+import { ownedIn } from './reconciliation.ts';
 
 /**
  * A commit can cross the heartbeat that raises the member's epoch. So an older epoch is enough for the partitions that the
@@ -17,14 +18,21 @@ export function ownershipError(
   epoch: number,
   partitions: Iterable<readonly [NamedTopic, number]>,
   isTransactional: boolean,
+  topics: Pick<TopicNames, 'byId'>,
 ): ErrorCode {
   const errorCode = epochError(group, memberId, epoch);
   const current = group.currentOf(memberId);
   if (errorCode === ErrorCode.UNKNOWN_MEMBER_ID || epoch > current.epoch) return errorCode;
   const isPresentEpoch = errorCode === ErrorCode.NONE;
   if (isPresentEpoch && !isTransactional) return ErrorCode.NONE;
+  let holdsDeleted: boolean | undefined;
   for (const [topic, partition] of partitions) {
-    if (isPresentEpoch && !group.isSubscribedTo(topic.name)) continue;
+    if (isPresentEpoch && !group.isSubscribedTo(topic.name)) {
+      // A deleted topic leaves the matches of an expression. Its successor must not get its offset before it is matched.
+      holdsDeleted ??=
+        group.type === 'consumer' && [...ownedIn(current).keys()].some((id) => topics.byId(id) === undefined);
+      if (!holdsDeleted) continue;
+    }
     const key = group.keyOf(topic) ?? '';
     const since = current.assigned.get(key)?.get(partition) ?? current.revoked.get(key)?.get(partition);
     if (since !== undefined && since <= epoch) continue;

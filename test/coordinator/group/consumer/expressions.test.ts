@@ -196,6 +196,18 @@ test('an earlier report does not free an unconfirmed topic that an ACL has hidde
   deepEqual(b.topics, []);
 });
 
+test('a transaction cannot commit the offset of a deleted match for its successor', () => {
+  const groups = new ConsumerMachine();
+  const a = groups.start('a', ORDERS);
+  groups.settle();
+  const member = { memberId: 'a', generationIdOrMemberEpoch: a.epoch };
+  groups.deleteTopics(TOPIC);
+  groups.pass(1000);
+  a.send({});
+  groups.addTopic(TOPIC);
+  deepEqual(groups.commitInTransaction({ 0: 10 }, member).read(), [ErrorCode.ILLEGAL_GENERATION]);
+});
+
 test('no offset expires while an ACL keeps a topic out of an expression, also under a new coordinator', () => {
   const groups = new ConsumerMachine({ retentionMs: 1000, checkIntervalMs: 2000 });
   groups.addTopic('unread');
