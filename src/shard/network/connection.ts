@@ -76,7 +76,7 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
   lacksRoomSinceMs = Infinity;
   /** True once a Produce request has had its turn under the quotas. */
   hasProduced = false;
-  /** True once a Produce request with acks=0 is done or refused. Such a client may never read, and then misses the end of this side. */
+  /** True if the last request was a Produce with acks=0. Such a client may never read, and then misses the end of this side. */
   mayOnlyWrite = false;
   /** True once `LateRequests` has seen a change of this connection. */
   hasSentChange = false;
@@ -252,7 +252,8 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
     if (this.#oldest === null) this.#newest = null;
     request.next = null;
     this.begun--;
-    this.mayOnlyWrite ||= request.silent && request.apiKey === ApiKey.Produce;
+    const lacksAcks = request.silent && request.apiKey === ApiKey.Produce;
+    if (lacksAcks || !request.closes) this.mayOnlyWrite = lacksAcks;
     this.#responseBytes -= request.responseBytes;
     return request;
   }

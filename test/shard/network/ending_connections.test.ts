@@ -69,6 +69,18 @@ test('a client is closed at once if its first Produce with acks=0 is refused, be
     assert.deepEqual([withAcks(0, spoil), withAcks(1, spoil)], [true, false]);
 });
 
+test('a client that has had a response since its records with acks=0 gets an orderly end', () => {
+  const shard = new SmallShard();
+  const socket = shard.connect();
+  socket.deliver(produceFrame(1, [HERE], 0));
+  socket.deliver(apiVersions(2));
+  shard.settle();
+  answerNext(shard.appendsHere, 0, 7);
+  shard.settle();
+  shard.connections.stopReading();
+  assert.deepEqual([socket.hasEnded, socket.isDestroyed], [true, false]);
+});
+
 test('a client that never stops sending is closed after half a minute', () => {
   const shard = new SmallShard();
   const socket = shard.connect();
