@@ -188,7 +188,8 @@ function openMetadata(
       findOutdatedConfirmation(directories, config, image) ??
       // This comes before `findRefusal`, which would advise giving up the successor, without saying that the logs here are outdated.
       checkDisplaced(ports, directories, directoryCheck.findDisplaced()) ??
-      directoryCheck.findFormattedAgain() ??
+      // An only voter can have such metadata only from a backup that its operator has restored.
+      (metadata.member.isSoleVoter ? null : directoryCheck.findFormattedAgain()) ??
       directoryCheck.findRefusal(foundLogs, metadata.member.isLeaderOlder()) ??
       findLoneFutureLog(ports, directories, localReplicas) ??
       describeLackOfSpace(config, metadata, localReplicas);

@@ -187,7 +187,7 @@ function findProblem(ports: StoragePorts, inspected: readonly InspectedDirectory
     const alone = `Otherwise restore it from a backup. ${BACKUP_ADVICE} To start without any topics instead, move the directories of all partitions away.`;
     return (
       `Cannot find the metadata log in ${log}, but ${withPartitions.path} contains ${withPartitions.partitions[0]!}. ` +
-      'If the log is in another directory, start the node with its start file, or set metadata.log.dir to that. ' +
+      'If its disk is not mounted, mount it. If the log is in another directory, start the node with its start file, or set metadata.log.dir to that. ' +
       (quorum.isOnlyMember ? alone : REJOINING_ADVICE)
     );
   }

@@ -171,7 +171,7 @@ test('partitions of a lost directory start again without records, if the adminis
   assert.match(warnings.map(({ fields }) => String(fields.partitions)).join(';'), /^t-\d, t-\d$/);
 });
 
-test('the node does not start on a new disk that was formatted with the id of the former one', () => {
+test('an only voter starts on a new disk with its restored metadata', () => {
   const machine = new Machine(1);
   const { disk, node } = machine;
   const { quorum } = node.config;
@@ -181,16 +181,33 @@ test('the node does not start on a new disk that was formatted with the id of th
   machine.stop();
   assert.equal(disk.rename('/data', '/unmounted'), null);
   assert.equal(disk.makeDirectory('/data'), null);
-  // In a larger cluster, the format writes the id, and the leader sends the metadata.
   for (const name of ['meta.properties', METADATA_TOPIC_DIRECTORY]) {
     assert.equal(disk.rename(`/unmounted/${name}`, `/data/${name}`), null);
   }
-  for (let attempt = 0; attempt < 2; attempt++) {
-    assert.match(
-      machine.start()!,
-      /^The log directory \/data is newly formatted, .* contains t-0, .*--no-initial-controllers/,
-    );
+  assert.equal(machine.start(), null);
+});
+
+test('a voter does not start on an unused directory whose id has partitions', () => {
+  const { image, columns } = imageWithColumns();
+  for (const record of [topic('t', topicId(1)), partition(topicId(1), 0, 0, [2], topicId(8))]) {
+    assert.equal(apply(image, IGNORED_CHANGES, record), null);
   }
+  const refusalOf = (id: string, isUnused: boolean, role = 'controller'): string | null =>
+    new DirectoryCheck(
+      { nodeId: 2, roles: [role], quorum: { hasStaticVoters: false } } as unknown as NodeConfig,
+      image,
+      { columns } as ThreadMemory,
+      { metadata: { id, path: '/own', isUnused } } as unknown as LogDirs,
+      new Set([image.topicById(topicId(1))!.slotOf(0)]),
+      () => -1,
+    ).findFormattedAgain();
+  assert.match(
+    refusalOf(topicId(8), true)!,
+    /^The log directory \/own is newly formatted, .* t-0\..*--no-initial-controllers/,
+  );
+  assert.equal(refusalOf(topicId(8), false), null, 'the partition was assigned while the node was down');
+  assert.equal(refusalOf(topicId(9), true), null, 'the disk has a new id');
+  assert.equal(refusalOf(topicId(8), true, 'broker'), null, 'no format repeats the id of a broker');
 });
 
 test('the node warns if a directory that it is told to give up works', () => {
