@@ -390,8 +390,7 @@ function readTransactions(values: ConfigValues, machine: MachineFacts, shards: n
     addPartitionsBackoffMs: values.number('add.partitions.to.txn.retry.backoff.ms'),
     addPartitionsBackoffMsMax: values.number('add.partitions.to.txn.retry.backoff.max.ms'),
     bytesMax,
-    // As for groups, a shard takes over from brokers that fail.
-    // Two shards at their limit of 5/4.
+    // A shard takes over from a broker that fails, and each may have used 5/4 of its budget.
     loadedBytesMax: Math.max(2.5 * bytesMax, 256 * MIB),
   };
 }
