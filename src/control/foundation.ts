@@ -182,14 +182,15 @@ function openMetadata(
     const { image } = metadata;
     const isKnown = !config.roles.includes('broker') || image.cluster.brokers.has(config.nodeId);
     const knowsTopic = (id: string): boolean => image.topicById(id) !== undefined || localReplicas.wasDeleted(id);
+    // An only voter can have old metadata on a new disk only from a backup that its operator has restored.
+    const mayBeTwin = directoryCheck.mayRepeatId && !metadata.member.isSoleVoter;
     directoryCheck.noteFormerProcess();
     missing =
       findUnknownBroker(ports, directories, isKnown, knowsTopic) ??
       findOutdatedConfirmation(directories, config, image) ??
       // This comes before `findRefusal`, which would advise giving up the successor, without saying that the logs here are outdated.
       checkDisplaced(ports, directories, directoryCheck.findDisplaced()) ??
-      // An only voter can have such metadata only from a backup that its operator has restored.
-      (metadata.member.isSoleVoter ? null : directoryCheck.findFormattedAgain()) ??
+      (mayBeTwin ? directoryCheck.findFormattedAgain() : null) ??
       directoryCheck.findRefusal(foundLogs, metadata.member.isLeaderOlder()) ??
       findLoneFutureLog(ports, directories, localReplicas) ??
       describeLackOfSpace(config, metadata, localReplicas);
@@ -204,7 +205,7 @@ function openMetadata(
     }
     replacedLogs.find();
     forgetLastStop(ports, directories);
-    markAllRunning(ports, directories);
+    markAllRunning(ports, directories, mayBeTwin);
     const failure = localReplicas.setStraysAside();
     return failure === null ? null : `Cannot write an offset checkpoint: ${failure.toString()}`;
   };
@@ -287,15 +288,12 @@ function forgetLastStop({ disk, log }: ControlPorts, { all, metadata }: LogDirs)
   }
 }
 
-function markAllRunning({ disk, log }: ControlPorts, { all }: LogDirs): void {
+function markAllRunning({ disk, log }: ControlPorts, { all, metadata }: LogDirs, mayBeTwin: boolean): void {
   const check = (error: DiskError | null): void => {
     const why = error?.toString();
     if (why !== undefined) log.warn('cannot create a file; restore backups only into an empty log directory', { why });
   };
-  for (const { path, failure, isUnused } of all) {
-    if (failure !== null) continue;
-    check(markRunning(disk, path));
-    // Without its first mark, a directory would look newly formatted after a power failure.
-    if (isUnused) disk.syncDirectoryLater(path, check);
-  }
+  for (const { path, failure } of all) if (failure === null) check(markRunning(disk, path));
+  // Without its first mark, the directory would look newly formatted after a power failure.
+  if (mayBeTwin) disk.syncDirectoryLater(metadata.path, check);
 }

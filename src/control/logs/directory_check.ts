@@ -85,9 +85,8 @@ export class DirectoryCheck {
    * `--initial-controllers` has then given it the id of the directory that is lost or not mounted.
    */
   findFormattedAgain(): string | null {
-    const { roles, quorum } = this.#config;
-    const { id, path, isUnused } = this.#directories.metadata;
-    if (!isUnused || !roles.includes('controller') || quorum.hasStaticVoters) return null;
+    if (!this.mayRepeatId) return null;
+    const { id, path } = this.#directories.metadata;
     const names: string[] = [];
     for (const { name, state } of this.#partitions((slot) => this.#withoutLog.has(slot))) {
       if (this.#recordedFor(state) === id) names.push(name);
@@ -99,6 +98,13 @@ export class DirectoryCheck {
       'Mount its disk, and take --initial-controllers out of the start script. If the disk is lost for good, empty the ' +
       "directory, format it with --no-initial-controllers, and follow 'Replace a node that has lost its data' in docs/cluster.md."
     );
+  }
+
+  /** Whether the directory of the metadata is unused, and may have its id from `--initial-controllers`. */
+  get mayRepeatId(): boolean {
+    const { roles, quorum, joining } = this.#config;
+    const isNamedVoter = roles.includes('controller') && !quorum.hasStaticVoters && joining === null;
+    return isNamedVoter && this.#directories.metadata.isUnused === true;
   }
 
   /** Yields the partitions in the chosen rows. The state object is reused. */

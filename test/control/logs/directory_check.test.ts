@@ -194,7 +194,7 @@ test('a voter does not start on an unused directory whose id has partitions', ()
   }
   const refusalOf = (id: string, isUnused: boolean, role = 'controller'): string | null =>
     new DirectoryCheck(
-      { nodeId: 2, roles: [role], quorum: { hasStaticVoters: false } } as unknown as NodeConfig,
+      { nodeId: 2, roles: [role], joining: null, quorum: { hasStaticVoters: false } } as unknown as NodeConfig,
       image,
       { columns } as ThreadMemory,
       { metadata: { id, path: '/own', isUnused } } as unknown as LogDirs,
