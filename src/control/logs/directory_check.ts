@@ -95,8 +95,8 @@ export class DirectoryCheck {
     // No setting confirms this. With one id on two disks, the former disk could return unnoticed, and hide the newer records.
     return (
       `The log directory ${path} is newly formatted, but has the id of the one that contains ${namesText(names)}. ` +
-      'Mount its disk, and take --initial-controllers out of the start script. If the disk is lost for good, empty the ' +
-      "directory, format it with --no-initial-controllers, and follow 'Replace a node that has lost its data' in docs/cluster.md."
+      'Mount its disk, and take --initial-controllers out of the start script. If the disk is lost for good, move these ' +
+      "files away, format the directory with --no-initial-controllers, and follow 'Replace a node that has lost its data' in docs/cluster.md."
     );
   }
 
