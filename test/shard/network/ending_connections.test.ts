@@ -65,8 +65,9 @@ test('a client is closed at once if its first Produce with acks=0 is refused, be
   };
   const tooLarge = (frame: DataView): void => frame.setInt32(0, 0x7fff_ffff);
   const unknownVersion = (frame: DataView): void => frame.setInt16(6, 99);
-  for (const spoil of [tooLarge, unknownVersion])
+  for (const spoil of [tooLarge, unknownVersion]) {
     assert.deepEqual([withAcks(0, spoil), withAcks(1, spoil)], [true, false]);
+  }
 });
 
 test('a client that has had a response since its records with acks=0 gets an orderly end', () => {
