@@ -182,7 +182,7 @@ function openMetadata(
     const { image } = metadata;
     const isKnown = !config.roles.includes('broker') || image.cluster.brokers.has(config.nodeId);
     const knowsTopic = (id: string): boolean => image.topicById(id) !== undefined || localReplicas.wasDeleted(id);
-    // An only voter can have old metadata on a new disk only from a backup that its operator has restored.
+    // If the only voter has old metadata on a new disk, its operator has restored a backup.
     const mayBeTwin = directoryCheck.mayRepeatId && !metadata.member.isSoleVoter;
     directoryCheck.noteFormerProcess();
     missing =

@@ -8,6 +8,7 @@ import { readPartitionMetadata } from '../log/partition_metadata.ts';
 import { METADATA_VERSION_MAX } from '../metadata/features.ts';
 import { BACKUP_ADVICE } from '../metadata/metadata_start.ts';
 import { METADATA_TOPIC_DIRECTORY } from '../metadata/metadata_topic.ts';
+import { RECOVERY_POINT_NAME } from '../metadata/recovery_point.ts';
 import { DiskError, type Disk } from '../port/disk.ts';
 import { readDirectoryNote, type DirectoryNote } from './directory_note.ts';
 import { bootstrapRecords, firstVoterOf, type FormatFacts } from './format_facts.ts';
@@ -309,9 +310,9 @@ function prepareDirectory(
   return { path, id, isClean, cleanBrokerEpoch, mayBeOverwritten, isUnused, failure: null };
 }
 
-/** Apache Kafka and older builds leave no mark, but they write checkpoints. */
+/** Apache Kafka and older builds leave no mark, so a checkpoint counts too. An older build can crash before its first one. */
 function hasRun(disk: Disk, path: string): boolean {
-  return isMarkedRunning(disk, path) || disk.exists(`${path}/recovery-point-offset-checkpoint`);
+  return isMarkedRunning(disk, path) || disk.exists(`${path}/${RECOVERY_POINT_NAME}`);
 }
 
 const MAY_BE_OVERWRITTEN =

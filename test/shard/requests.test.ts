@@ -216,6 +216,7 @@ test('acks=0 gets no response, and a failure ends the connection', () => {
   answerNext(shard.appendsHere, 0, 1);
   shard.settle();
   assert.equal(socket.takeSent().length, 0);
+  assert.equal(socket.hasEnded, false);
   assert.equal(socket.isDestroyed, false);
   socket.deliver(produceFrame(2, [HERE], 0));
   shard.settle();

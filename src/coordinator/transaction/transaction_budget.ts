@@ -8,7 +8,7 @@ import { isOpen, type Transaction } from './transaction.ts';
  * | what | is rejected from, in parts of `millrace.transactions.bytes.max` |
  * | --- | --- |
  * | a new id | 1 |
- * | a further partition, or a new transaction of a known id | 5/4, if open transactions take 1/4, or no more could be loaded |
+ * | a further partition, or a new transaction of a known id | 5/4, but only if open transactions take 1/4 or the load limit is reached |
  * | a new epoch, a commit, an abort | never |
  */
 export class TransactionBudget extends MemoryBudget {
@@ -38,8 +38,7 @@ export class TransactionBudget extends MemoryBudget {
   allows(current: Transaction | undefined, next: Transaction): boolean {
     if (current === undefined) return this.usedBytes < this.bytesMax;
     if (next.phase !== 'Ongoing' || this.usedBytes < this.bytesMax * (5 / 4)) return true;
-    // Idle ids take so much after a takeover. They stay for days, so their producers must be able to go on.
-    // But the next start must be able to load what they write.
+    // After a takeover, idle ids can exceed the budget for days. Known producers go on, as long as the next start can load the log.
     const afterBytes = this.usedBytes + openMemoryOf(next) - openMemoryOf(current);
     return this.open.usedBytes < this.bytesMax / 4 && afterBytes <= this.#loadedBytesMax;
   }

@@ -138,7 +138,7 @@ export class TransactionCoordinator implements CoordinatorState<TransactionRecor
       if (errorCode === ErrorCode.NONE) return committed();
       if (!isTooLarge(errorCode)) return respond(storageErrorForClient(errorCode));
       // `admit` has checked the partitions, so the topic's limit is the cause. The producer retries until that is raised.
-      // `OpenTransactions` reports an open one. Two messages by turns would never last long enough to be logged.
+      // `OpenTransactions` reports this for an open transaction. A second message would keep replacing it before it is logged.
       const current = this.store.latest(id);
       if (current === undefined || !isOpen(current)) {
         this.#context.stalls.rejected('size', LIMIT_TOO_LOW, { transactionalId: id });

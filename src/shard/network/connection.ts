@@ -76,7 +76,7 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
   lacksRoomSinceMs = Infinity;
   /** True once a Produce request has had its turn under the quotas. */
   hasProduced = false;
-  /** True if the last request was a Produce with acks=0. Such a client may never read, and then misses the end of this side. */
+  /** True if the last request was a Produce with acks=0. Such a client may never read, so it notices only a failed write. */
   mayOnlyWrite = false;
   /** True once `LateRequests` has seen a change of this connection. */
   hasSentChange = false;

@@ -30,22 +30,27 @@ export class DroppedTopics {
    */
   isInDoubt(group: ConsumerGroup, memberId: string, member: ConsumerMember, reported: Reported): boolean {
     const { assigned, revoked } = group.currentOf(memberId);
-    const old = group.members.get(memberId)!;
-    return [assigned, revoked].some((held) => this.#hasUnwanted(group, [old, member], held, reported));
+    return [assigned, revoked].some((held) => this.#hasUnwanted(group, memberId, member, held, reported));
   }
 
   /** Whether the report comes before the revocation of a dropped topic. It then confirms partitions, but must free none. */
   isPremature(group: ConsumerGroup, memberId: string, member: ConsumerMember, reported: Reported): boolean {
     const { assigned, revoked } = group.currentOf(memberId);
-    // Only the stored member has a user, whose ACLs can hide a topic.
-    const versions = [group.members.get(memberId)!, member];
-    if (reported === null || !this.#hasUnwanted(group, versions, assigned, reported)) return false;
+    if (reported === null || !this.#hasUnwanted(group, memberId, member, assigned, reported)) return false;
     this.#confirmations.heard(revoked, reported);
     return true;
   }
 
-  /** Whether one of these versions of a member does not want the topic of an unconfirmed partition. */
-  #hasUnwanted(group: ConsumerGroup, versions: ConsumerMember[], held: HeldPartitions, reported: Reported): boolean {
+  /** Whether the member, before or after this heartbeat, does not want the topic of an unconfirmed partition. */
+  #hasUnwanted(
+    group: ConsumerGroup,
+    memberId: string,
+    after: ConsumerMember,
+    held: HeldPartitions,
+    reported: Reported,
+  ): boolean {
+    // Only the stored member has a user, whose ACLs can hide a topic.
+    const versions = [group.members.get(memberId)!, after];
     const unconfirmed = this.#confirmations.heard(held, reported);
     return [...unconfirmed.keys()].some((id) => versions.some((member) => this.#isUnwanted(group, member, id)));
   }
