@@ -409,11 +409,12 @@ export class ControlThread implements ChannelHandler {
 
   #listen(): void {
     this.#phase = 'listening';
-    this.#startAndStop.listening.open(false, () => this.#register());
+    this.#startAndStop.listening.open(false, () => this.#foundation.founderMark.whenRemoved(() => this.#register()));
   }
 
   /** Registers the node with the active controller, now that all ports are known. It is then elected leader of its partitions. */
   #register(): void {
+    if (this.#phase !== 'listening') return;
     this.#phase = 'registering';
     this.#node.registration.register();
     this.#startAndStop.startDeadline.progressed();

@@ -16,6 +16,7 @@ import { ListenerPorts } from '../shard/shard_boot.ts';
 import { PartitionColumnsWriter } from '../shared-memory/partition_columns.ts';
 import { RecoveryPoints } from '../shared-memory/recovery_points.ts';
 import { findOutdatedConfirmation, noteDirectories } from '../log-dirs/directory_note.ts';
+import { FounderMark } from '../log-dirs/founder_mark.ts';
 import { openLogDirs, type LogDirs } from '../log-dirs/log_dirs.ts';
 import { findUnknownBroker } from '../log-dirs/unknown_broker.ts';
 import { ClusterMetadata } from './cluster_metadata.ts';
@@ -50,6 +51,7 @@ export interface Foundation {
   /** Gives each replica in the metadata its row, shard and log directory. */
   readonly localReplicas: LocalReplicas;
   readonly directoryCheck: DirectoryCheck;
+  readonly founderMark: FounderMark;
   readonly replicaDirectories: ReplicaDirectories;
   readonly replacedLogs: ReplacedLogs;
   readonly topicConfigs: TopicConfigs;
@@ -160,6 +162,7 @@ function buildMetadata(
     metadata,
     localReplicas,
     directoryCheck,
+    founderMark: new FounderMark(ports, directories),
     replicaDirectories,
     replacedLogs,
     topicConfigs,
@@ -182,15 +185,13 @@ function openMetadata(
     const { image } = metadata;
     const isKnown = !config.roles.includes('broker') || image.cluster.brokers.has(config.nodeId);
     const knowsTopic = (id: string): boolean => image.topicById(id) !== undefined || localReplicas.wasDeleted(id);
-    // If the only voter has old metadata on a new disk, its operator has restored a backup.
-    const mayBeTwin = directoryCheck.mayRepeatId && !metadata.member.isSoleVoter;
     directoryCheck.noteFormerProcess();
     missing =
+      parts.founderMark.check(config.nodeId, metadata.log.voters, image.cluster) ??
       findUnknownBroker(ports, directories, isKnown, knowsTopic) ??
       findOutdatedConfirmation(directories, config, image) ??
       // This comes before `findRefusal`, which would advise giving up the successor, without saying that the logs here are outdated.
       checkDisplaced(ports, directories, directoryCheck.findDisplaced()) ??
-      (mayBeTwin ? directoryCheck.findFormattedAgain() : null) ??
       directoryCheck.findRefusal(foundLogs, metadata.member.isLeaderOlder()) ??
       findLoneFutureLog(ports, directories, localReplicas) ??
       describeLackOfSpace(config, metadata, localReplicas);
@@ -205,7 +206,7 @@ function openMetadata(
     }
     replacedLogs.find();
     forgetLastStop(ports, directories);
-    markAllRunning(ports, directories, mayBeTwin);
+    markAllRunning(ports, directories);
     const failure = localReplicas.setStraysAside();
     return failure === null ? null : `Cannot write an offset checkpoint: ${failure.toString()}`;
   };
@@ -288,12 +289,9 @@ function forgetLastStop({ disk, log }: ControlPorts, { all, metadata }: LogDirs)
   }
 }
 
-function markAllRunning({ disk, log }: ControlPorts, { all, metadata }: LogDirs, mayBeTwin: boolean): void {
-  const check = (error: DiskError | null): void => {
-    const why = error?.toString();
+function markAllRunning({ disk, log }: ControlPorts, { all }: LogDirs): void {
+  for (const { path, failure } of all) {
+    const why = failure === null ? markRunning(disk, path)?.toString() : undefined;
     if (why !== undefined) log.warn('cannot create a file; restore backups only into an empty log directory', { why });
-  };
-  for (const { path, failure } of all) if (failure === null) check(markRunning(disk, path));
-  // Without its first mark, the directory would look newly formatted after a power failure.
-  if (mayBeTwin) disk.syncDirectoryLater(metadata.path, check);
+  }
 }

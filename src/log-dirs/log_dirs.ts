@@ -8,8 +8,7 @@ import { readPartitionMetadata } from '../log/partition_metadata.ts';
 import { METADATA_VERSION_MAX } from '../metadata/features.ts';
 import { BACKUP_ADVICE } from '../metadata/metadata_start.ts';
 import { METADATA_TOPIC_DIRECTORY } from '../metadata/metadata_topic.ts';
-import { RECOVERY_POINT_NAME } from '../metadata/recovery_point.ts';
-import { DiskError, type Disk } from '../port/disk.ts';
+import { DiskError } from '../port/disk.ts';
 import { readDirectoryNote, type DirectoryNote } from './directory_note.ts';
 import { bootstrapRecords, firstVoterOf, type FormatFacts } from './format_facts.ts';
 import { readFirstRecords } from './first_records.ts';
@@ -41,8 +40,6 @@ export interface LogDir {
   readonly cleanBrokerEpoch: number;
   /** Whether the logs may be older than the mark of the clean stop, because a backup was copied over them. */
   readonly mayBeOverwritten?: boolean;
-  /** True if it was only formatted: it has no partitions, and none of the files that a running node leaves. */
-  readonly isUnused?: boolean;
   /** Why the directory is offline; null if it works. Always null for the directory of the metadata log. */
   readonly failure: string | null;
   /** The code of the operating system behind `failure`, such as EROFS, if there is one. */
@@ -306,13 +303,7 @@ function prepareDirectory(
   const mayBeOverwritten = mark.isClean && isMarkedRunning(ports.disk, path);
   if (mayBeOverwritten) ports.log.warn(MAY_BE_OVERWRITTEN, { directory: path });
   const { isClean, brokerEpoch: cleanBrokerEpoch } = mark;
-  const isUnused = cleanBrokerEpoch < 0 && inspected.partitions.length === 0 && !hasRun(ports.disk, path);
-  return { path, id, isClean, cleanBrokerEpoch, mayBeOverwritten, isUnused, failure: null };
-}
-
-/** Apache Kafka and older builds leave no mark, so a checkpoint counts too. An older build can crash before its first one. */
-function hasRun(disk: Disk, path: string): boolean {
-  return isMarkedRunning(disk, path) || disk.exists(`${path}/${RECOVERY_POINT_NAME}`);
+  return { path, id, isClean, cleanBrokerEpoch, mayBeOverwritten, failure: null };
 }
 
 const MAY_BE_OVERWRITTEN =

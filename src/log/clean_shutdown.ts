@@ -17,7 +17,7 @@ export const cleanShutdownName = '.kafka_cleanshutdown';
 const retiredName = 'millrace-last-stop';
 /**
  * An empty file that exists while the node runs, and so in every backup from that time. Beside the marker, it shows that such a
- * backup may have been copied over the directory. It also tells a directory without logs from one that was just formatted.
+ * backup may have been copied over the directory.
  */
 const runningName = 'millrace-running';
 
@@ -62,7 +62,7 @@ export function writeCleanShutdown(
   return error === null ? null : LogFailure.ofDisk(error);
 }
 
-/** Returns an error if the file cannot be created. Does not sync it. */
+/** Returns an error if the file cannot be created. Only backups need it, so it is not synced. */
 export function markRunning(disk: Disk, logDirectoryPath: string): DiskError | null {
   const file = disk.open(`${logDirectoryPath}/${runningName}`, 'write');
   if (file instanceof DiskError) return file;

@@ -47,6 +47,7 @@ export class ClusterNodes {
   /** Whether the metadata log has named the voters from the beginning. */
   readonly namesVoters: boolean;
   readonly #world: World;
+  readonly #founders: readonly QuorumVoter[];
   readonly #internet: Internet;
   readonly #configOf: (at: number, more: readonly string[]) => NodeConfig;
   readonly #bootstrap: readonly MetadataRecord[];
@@ -63,6 +64,7 @@ export class ClusterNodes {
     this.#bootstrap = [...bootstrapRecords(), ...(layout.firstRecords ?? [])];
     const names = Array.from({ length: voterCount + observerCount }, (_, at) => `node-${at + 1}`);
     const founders = names.slice(0, voterCount).map((name, at) => founder(at + 1, name, namesVoters ? random : null));
+    this.#founders = founders;
     const servers = names.map((name) => `${name}:${controllerPort}`).join();
     const voters = new Map(namesVoters ? [] : founders.map(({ id }, at) => [id, names[at]!]));
     const lines = namesVoters ? [...layout.lines, `controller.quorum.bootstrap.servers=${servers}`] : layout.lines;
@@ -119,6 +121,13 @@ export class ClusterNodes {
     node.disk.replace();
     const { id } = this.keyOf(node);
     this.#format(node, id, isFounder, isFounder ? [founder(id, node.host.name, this.#world.random)] : []);
+  }
+
+  /** Kills a first voter, and repeats its first format on an empty disk. The disk gets the former id. */
+  formatAgain(node: SimNode): void {
+    node.kill();
+    node.disk.replace();
+    this.#format(node, this.keyOf(node).id, true, this.#founders);
   }
 
   get areUp(): boolean {

@@ -80,33 +80,6 @@ export class DirectoryCheck {
     return refusalOfEmptyLeader(this.#config.nodeId, this.#lostLogs(foundLogs), brokers, this.#hasFailed);
   }
 
-  /**
-   * Returns an error message if the metadata has partitions in a directory that no node has run on yet. A format with
-   * `--initial-controllers` has then given it the id of the directory that is lost or not mounted.
-   */
-  findFormattedAgain(): string | null {
-    if (!this.mayRepeatId) return null;
-    const { id, path } = this.#directories.metadata;
-    const names: string[] = [];
-    for (const { name, state } of this.#partitions((slot) => this.#withoutLog.has(slot))) {
-      if (this.#recordedFor(state) === id) names.push(name);
-    }
-    if (names.length === 0) return null;
-    // No setting confirms this. With one id on two disks, the former disk could return unnoticed, and hide the newer records.
-    return (
-      `The log directory ${path} is newly formatted, but has the id of the one that contains ${namesText(names)}. ` +
-      'Mount its disk, and take --initial-controllers out of the start script. If the disk is lost for good, move these ' +
-      "files away, format the directory with --no-initial-controllers, and follow 'Replace a node that has lost its data' in docs/cluster.md."
-    );
-  }
-
-  /** Whether the directory of the metadata is unused, and may have its id from `--initial-controllers`. */
-  get mayRepeatId(): boolean {
-    const { roles, quorum, joining } = this.#config;
-    const isNamedVoter = roles.includes('controller') && !quorum.hasStaticVoters && joining === null;
-    return isNamedVoter && this.#directories.metadata.isUnused === true;
-  }
-
   /** Yields the partitions in the chosen rows. The state object is reused. */
   *#partitions(isChosen: (slot: number) => boolean): Iterable<{ slot: number; name: string; state: PartitionValues }> {
     for (const topic of this.#image.topics()) {

@@ -12,6 +12,7 @@ import { readQuorumState, type QuorumState } from '../../metadata/quorum_state.t
 import { KRAFT_VERSION_MAX, KRAFT_VERSIONS } from '../../metadata/quorum_voters.ts';
 import { REJOINING_ADVICE, type LogDirs } from '../../log-dirs/log_dirs.ts';
 import { voterEndpointsOf } from '../../log-dirs/format_facts.ts';
+import { markFounder } from '../../log-dirs/founder_mark.ts';
 import { DiskError } from '../../port/disk.ts';
 import { membershipLogPath } from '../../seeds/members/membership_topic.ts';
 import type { ControlPorts } from '../control_ports.ts';
@@ -55,6 +56,9 @@ export function openMetadataLog(ports: ControlPorts, config: NodeConfig, directo
   if (wouldFound && logs.some((path) => hasCommitted(ports.disk, path))) {
     return withRemedy(`the log in ${directory} is empty, but it had committed records`, config);
   }
+  const isUnused = election === null && files.endOffset === 0;
+  const unmarked = isUnused ? markFounder(ports.disk, metadata.path, config, files, self) : null;
+  if (unmarked !== null) return unmarked.toString();
   const forgotten = findForgottenControllers(ports, config, files);
   if (forgotten !== null) return forgotten;
   if (files.kraftVersion === 0 && !config.quorum.hasStaticVoters && files.voters.length > 1) {

@@ -60,7 +60,7 @@ const OWN_CLUSTER =
   'warning: this node would start a cluster of its own. If the cluster exists already, let the node join with unformatted ' +
   'directories, or run millrace quorum rejoin if it has partitions\n';
 
-/** A lost disk gets its old id again, and with it its vote. The start notices that only in some cases. */
+/** A lost disk gets its old id again, and with it its vote. The start notices that only after it has voted. */
 const FIRST_FORMAT_ONLY =
   'warning: --initial-controllers is only for a new cluster. If this disk replaces a lost one, empty it and format it with ' +
   '--no-initial-controllers, or it passes for the old one, and the cluster can lose records\n';

@@ -187,29 +187,6 @@ test('an only voter starts on a new disk with its restored metadata', () => {
   assert.equal(machine.start(), null);
 });
 
-test('a voter does not start on an unused directory whose id has partitions', () => {
-  const { image, columns } = imageWithColumns();
-  for (const record of [topic('t', topicId(1)), partition(topicId(1), 0, 0, [2], topicId(8))]) {
-    assert.equal(apply(image, IGNORED_CHANGES, record), null);
-  }
-  const refusalOf = (id: string, isUnused: boolean, role = 'controller'): string | null =>
-    new DirectoryCheck(
-      { nodeId: 2, roles: [role], joining: null, quorum: { hasStaticVoters: false } } as unknown as NodeConfig,
-      image,
-      { columns } as ThreadMemory,
-      { metadata: { id, path: '/own', isUnused } } as unknown as LogDirs,
-      new Set([image.topicById(topicId(1))!.slotOf(0)]),
-      () => -1,
-    ).findFormattedAgain();
-  assert.match(
-    refusalOf(topicId(8), true)!,
-    /^The log directory \/own is newly formatted, .* t-0\..*--no-initial-controllers/,
-  );
-  assert.equal(refusalOf(topicId(8), false), null, 'the partition was assigned while the node was down');
-  assert.equal(refusalOf(topicId(9), true), null, 'the disk has a new id');
-  assert.equal(refusalOf(topicId(8), true, 'broker'), null, 'no format repeats the id of a broker');
-});
-
 test('the node warns if a directory that it is told to give up works', () => {
   const machine = withTopic();
   const mount = unmount(machine);

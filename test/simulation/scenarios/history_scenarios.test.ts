@@ -9,6 +9,7 @@ import type { StoragePorts } from '../../../src/log-dirs/storage_ports.ts';
 import { putFile } from '../../log/log_machine.ts';
 import { checkQueue } from '../checkers/checkers.ts';
 import { ClusterScenario, type ScenarioOptions } from './cluster_scenario.ts';
+import { copyOf, restore } from '../operations/disk_copies.ts';
 import { drawProcessOptions } from '../options.ts';
 import { controllerPort, nodeConfig, product, roomySettings } from '../product.ts';
 import { SimClock } from '../ports/sim_clock.ts';
@@ -94,6 +95,32 @@ test('I1, I13: brokers keep their files when the only controller returns empty, 
   assert.equal(typeof recoverQuorum(portsOf(controller), controller.config, own, source), 'object');
   rejoinQuorum(portsOf(withoutLog), withoutLog.config, survivorOf(withoutLog));
   assertNothingLost(scenario);
+});
+
+test('a founder whose disk was formatted again does not start, also as a mere controller or after a rejoin', () => {
+  for (const variant of ['broker', 'controller', 'rejoined']) {
+    const scenario = forkable({ namesVoters: true });
+    const { nodes, world } = scenario;
+    const node = nodes.all[2]!;
+    const former = copyOf(node.disk);
+    nodes.formatAgain(node);
+    if (variant === 'controller') {
+      const lines = [`controller.quorum.bootstrap.servers=node-1:${controllerPort},node-2:${controllerPort}`];
+      node.config = nodeConfig(node.host.name, SETTINGS, { nodeId: 3, roles: [variant], voters: new Map(), lines });
+    }
+    if (variant === 'rejoined') rejoinQuorum(portsOf(node), node.config, survivorOf(node));
+    for (const attempt of [1, 2]) {
+      node.start();
+      assert.ok(
+        world.runUntil(() => node.state === 'down', 60_000),
+        `${variant} ${attempt}: ${nodes.describe()}`,
+      );
+      assert.match(node.exits.at(-1)!.reason, /is newly formatted, but has the id of a disk on which node 3 has run/);
+    }
+    if (variant === 'controller') continue;
+    restore(node.disk, former);
+    assertNothingLost(scenario);
+  }
 });
 
 test('I1: a majority that returns after a recovery ends, and rejoins with records that the survivor never had', () => {

@@ -1,0 +1,97 @@
+/**
+ * Notices a disk that was formatted with `--initial-controllers` a second time. It has the id of the disk that is lost or not
+ * mounted, and so its vote. If both take turns, the cluster forgets committed metadata.
+ *
+ * A founder's first start leaves a mark, which stays until the node has seen the committed metadata. A node registers only
+ * after that. So if the metadata has a registration while the mark exists, another disk has had this id.
+ */
+import type { NodeConfig } from '../config/node_config.ts';
+import type { ReplicaKey } from '../consensus/replica_key.ts';
+import type { QuorumFacts } from '../consensus/voter.ts';
+import type { ClusterImage } from '../metadata/cluster_image.ts';
+import { DiskError, type Disk } from '../port/disk.ts';
+import { metadataUnusable, reasonOf, type LogDirs } from './log_dirs.ts';
+import type { StoragePorts } from './storage_ports.ts';
+
+/**
+ * Leaves the mark if the format has named this directory as a voter. Call it only for a metadata log that was never used. Blocks.
+ *
+ * The mark is beside the log, so it outlasts `millrace quorum rejoin`.
+ */
+export function markFounder(
+  disk: Disk,
+  metadataPath: string,
+  { quorum }: NodeConfig,
+  { kraftVersion, voters }: QuorumFacts,
+  self: ReplicaKey,
+): DiskError | null {
+  const isAlone = quorum.isOnlyMember && voters.length === 1;
+  if (kraftVersion === 0 || isAlone || !isAmong(voters, self)) return null;
+  const file = disk.open(pathIn(metadataPath), 'write');
+  if (file instanceof DiskError) return file;
+  file.close();
+  return disk.syncDirectory(metadataPath);
+}
+
+/** The mark as a start finds it. */
+export class FounderMark {
+  readonly #ports: Pick<StoragePorts, 'disk' | 'log'>;
+  readonly #directories: LogDirs;
+  /** Not null while the removal is being synced. */
+  #waiting: (() => void)[] | null = null;
+
+  constructor(ports: Pick<StoragePorts, 'disk' | 'log'>, directories: LogDirs) {
+    this.#ports = ports;
+    this.#directories = directories;
+  }
+
+  /** Returns why the node must not start, or removes the mark. Call it when the committed metadata is known. */
+  check(nodeId: number, voters: readonly ReplicaKey[], cluster: ClusterImage): string | null {
+    const { disk, log } = this.#ports;
+    const { path } = this.#directories.metadata;
+    if (!disk.exists(pathIn(path))) return null;
+    if (this.#hasIdOfAnother(nodeId, voters, cluster)) {
+      return (
+        `The log directory ${path} is newly formatted, but has the id of a disk on which node ${nodeId} has run before. ` +
+        'Mount that disk, and take --initial-controllers out of the start script. If the disk is lost for good, move these files away, ' +
+        "format the directory with --no-initial-controllers --ignore-formatted, and follow 'Replace a node that has lost its data' in docs/cluster.md."
+      );
+    }
+    const failure = disk.unlink(pathIn(path));
+    if (failure !== null) return metadataUnusable(path, reasonOf(this.#ports, failure));
+    const waiting: (() => void)[] = (this.#waiting = []);
+    disk.syncDirectoryLater(path, (error) => {
+      const why = error?.toString();
+      if (why !== undefined) log.warn('cannot remove millrace-founder for good; delete it if it comes back', { why });
+      this.#waiting = null;
+      for (const proceed of waiting) proceed();
+    });
+    return null;
+  }
+
+  /** Calls `proceed` when no loss of power can bring the mark back. Only then may the node register. */
+  whenRemoved(proceed: () => void): void {
+    if (this.#waiting === null) proceed();
+    else this.#waiting.push(proceed);
+  }
+
+  #hasIdOfAnother(nodeId: number, voters: readonly ReplicaKey[], { brokers, controllers }: ClusterImage): boolean {
+    const { all, metadata, placed } = this.#directories;
+    // Apache Kafka and older builds do not remove the mark, but they create partitions.
+    if (placed.values().some((logs) => logs.some(({ directory }) => all[directory] === metadata))) return false;
+    const broker = brokers.get(nodeId);
+    if (!isAmong(voters, { id: nodeId, directoryId: metadata.id })) {
+      return broker?.logDirectories.includes(metadata.id) === true;
+    }
+    // An only voter with old metadata was restored from a backup.
+    return voters.length > 1 && (broker !== undefined || controllers.has(nodeId));
+  }
+}
+
+function isAmong(voters: readonly ReplicaKey[], self: ReplicaKey): boolean {
+  return voters.some(({ id, directoryId }) => id === self.id && directoryId === self.directoryId);
+}
+
+function pathIn(metadataPath: string): string {
+  return `${metadataPath}/millrace-founder`;
+}
