@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { ErrorCode } from '../../../src/protocol/errors.ts';
 import { TLS_FAILED } from '../../../src/port/tls.ts';
 import { apiVersionsRequest } from '../../../src/protocol/schema/18_api_versions.ts';
 import { FetchMachine } from '../../api/fetch/fetch_machine.ts';
@@ -68,6 +69,20 @@ test('a client is closed at once if its first Produce with acks=0 is refused, be
   for (const spoil of [tooLarge, unknownVersion]) {
     assert.deepEqual([withAcks(0, spoil), withAcks(1, spoil)], [true, false]);
   }
+});
+
+test('records with acks behind rejected ones with acks=0 get their response, and the log says why the connection ends', () => {
+  const shard = new SmallShard();
+  const socket = shard.connect();
+  socket.deliver(produceFrame(1, [HERE], 0));
+  socket.deliver(produceFrame(2, [HERE], 1));
+  shard.settle();
+  answerNext(shard.appendsHere, ErrorCode.NOT_LEADER_OR_FOLLOWER, -1);
+  shard.settle();
+  answerNext(shard.appendsHere, 0, 7);
+  shard.settle();
+  assert.deepEqual([splitResponses(socket.takeSent()).length, socket.hasEnded], [1, true]);
+  assert.deepEqual(shard.rejections, ['records with acks=0 that were rejected with NOT_LEADER_OR_FOLLOWER']);
 });
 
 test('a client that has had a response since its records with acks=0 gets an orderly end', () => {
