@@ -115,6 +115,7 @@ export class ConsumerGroups {
    * Does all of a heartbeat that follows `members.admit`.
    *
    * @param member what the member is from now on. It is stored only if it differs from what the group has.
+   * @param hasNewUser whether the caller has already learned that the member's user has changed
    */
   step(
     group: ConsumerGroup,
@@ -123,6 +124,7 @@ export class ConsumerGroups {
     reported: Reported,
     isJoining: boolean,
     client: Client,
+    hasNewUser = false,
   ): Rejection | null {
     const old = group.members.get(memberId);
     const { epoch } = group.metadata;
@@ -133,7 +135,7 @@ export class ConsumerGroups {
       this.#checkLoadedTarget(group);
     if (failure !== null) return failure;
     const isNewUser = this.#expressions.heard(group, memberId, client);
-    return this.members.advance(group, memberId, reported, isJoining, hasChanged || isNewUser);
+    return this.members.advance(group, memberId, reported, isJoining, hasChanged || isNewUser || hasNewUser);
   }
 
   /** Frees orphaned partitions, and has a new target computed if one is due. Moves no member. */
@@ -203,13 +205,15 @@ export class ConsumerGroups {
       return this.members.askForReport(group, memberId);
     }
     const member = memberAfter(request, client, old);
+    // This comes first, because the user or a search can take a topic from the member, which makes its report doubtful.
+    const isNewUser = !isJoining && this.#expressions.heard(group, memberId, client);
     // After a failure, a client sends a complete heartbeat that repeats its former report.
     const mayBeRepeated = !isJoining && isComplete(request);
     // It also tells all that a late join could have undone.
     if (mayBeRepeated) this.#rejoined.delete(old!);
     if (mayBeRepeated && this.#dropped.isInDoubt(group, memberId, member, reported)) return DROPPED_UNCONFIRMED;
     const isPremature = !isJoining && this.#dropped.isPremature(group, memberId, member, reported);
-    const failure = this.step(group, memberId, member, isPremature ? null : reported, isJoining, client);
+    const failure = this.step(group, memberId, member, isPremature ? null : reported, isJoining, client, isNewUser);
     if (failure !== null) return failure;
     if (isJoining && before.epoch > 0) this.#rejoined.add(group.members.get(memberId)!);
     // A search that ends later may match a dropped topic again. No record would then show that it was dropped.

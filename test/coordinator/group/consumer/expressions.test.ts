@@ -196,6 +196,27 @@ test('an earlier report does not free an unconfirmed topic that an ACL has hidde
   deepEqual(b.topics, []);
 });
 
+test('no report frees an unconfirmed topic that any subscriber has lost to an ACL, under any coordinator', () => {
+  for (const denied of ['User:a', 'User:c']) {
+    for (const isReloaded of [false, true]) {
+      for (const fields of [{ ...JOIN, ...ORDERS }, { topicPartitions: [] }]) {
+        const groups = new ConsumerMachine();
+        const a = groups.start('a', ORDERS, 'User:a');
+        const b = groups.start('b');
+        const c = groups.start('c', ORDERS, 'User:c');
+        if (isReloaded) groups.reload();
+        c.beat();
+        groups.cluster.hidden.add(`${denied} ${TOPIC}`);
+        groups.cluster.changed();
+        const { errorCode } = a.send({ ...fields, memberId: 'a', memberEpoch: a.epoch }).answer!;
+        b.beat();
+        const isFenced = errorCode === ErrorCode.FENCED_MEMBER_EPOCH;
+        ok(isFenced || b.topics.length === 0, JSON.stringify({ denied, isReloaded, fields }));
+      }
+    }
+  }
+});
+
 test('a transaction cannot commit the offset of a deleted match for its successor', () => {
   const groups = new ConsumerMachine();
   const a = groups.start('a', ORDERS);
