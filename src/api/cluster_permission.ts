@@ -9,8 +9,10 @@ import { apiTable } from './table.ts';
  * Returns whether a client may send an API that control executes. If the API's first permission in `table.ts` is about
  * the cluster, it covers the whole request, and the executor checks nothing more. Any other API passes, and its executor
  * checks each resource that the request names.
+ *
+ * @param isAudited whether a denial goes to the audit log
  */
-export function mayAskControl(apiKey: number, rights: Rights): boolean {
+export function mayAskControl(apiKey: number, rights: Rights, isAudited = true): boolean {
   const [permission] = apiTable.get(apiKey)!.permissions;
   if (permission === 'super user') return rights.isSuperUser;
   const [name, resource] = permission.split(' ');
@@ -19,7 +21,7 @@ export function mayAskControl(apiKey: number, rights: Rights): boolean {
   // Nodes ask each other for members and stalls. They can read all of the metadata anyway.
   const isAskedByNodes = isOwnApi(apiKey) && operation === Operation.Describe;
   if (isAskedByNodes && rights.wouldAllow(Operation.ClusterAction, Resource.Cluster, CLUSTER)) return true;
-  return rights.allows(operation, Resource.Cluster, CLUSTER);
+  return rights[isAudited ? 'allows' : 'wouldAllow'](operation, Resource.Cluster, CLUSTER);
 }
 
 /** Applies `mayAskControl` on the receiving shard, with this node's ACLs. A denial goes to the audit log. */

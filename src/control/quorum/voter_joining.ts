@@ -7,6 +7,7 @@ import type { PeerApi } from '../../client/peer_request.ts';
 import type { Fields } from '../../protocol/schema_language.ts';
 import type { ListenerPorts } from '../../shard/shard_boot.ts';
 import type { ControllerLink } from '../requests/controller_link.ts';
+import { THIS_NODE } from '../requests/on_behalf.ts';
 import type { ControlPorts } from '../control_ports.ts';
 import type { Foundation } from '../foundation.ts';
 import { ownEndpoints } from '../own_endpoints.ts';
@@ -80,7 +81,7 @@ export class VoterJoining {
         number,
         response: response === null ? null : ({ apiKey, body: response } as JoinResponse),
       });
-    if (!this.#link.forward(api, body, answered)) this.#ports.clock.defer(() => answered(null));
+    if (!this.#link.forward(api, body, answered, THIS_NODE)) this.#ports.clock.defer(() => answered(null));
   }
 }
 

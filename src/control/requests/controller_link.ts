@@ -70,8 +70,8 @@ export type Gate<Body, Response> = (
 
 /**
  * The way to the active controller, which is this node or another one. A node answers the requests of a connection one
- * after the other. So there are separate connections for the quorum with its long polls, for the requests of this node,
- * and for those of clients: a heartbeat must not wait until a large topic is created. Reassignments can wait for
+ * after the other. So there are separate connections for the requests of this node, and for the small, the large and the
+ * suspect requests of clients: a heartbeat must not wait until a large topic is created. Reassignments can wait for
  * seconds on the controller, so each gets a connection that is not in use.
  */
 export class ControllerLink {
@@ -248,16 +248,15 @@ export class ControllerLink {
     };
     // A decoded message can always be encoded again, but the compiler cannot prove that for a generic message.
     if (mayForward && this.forward(kind, body as never, answered, caller)) return;
-    if (mayAskControl(kind.request.apiKey!, caller.rights)) {
-      const failed = (): void => attempted({ response: null, hasArrived });
-      const isActive = this.#metadata.isActiveController;
-      execute(body, (response) => attempted({ response, hasArrived }), failed, caller);
-      if (isActive) caller.queued?.();
-      return;
-    }
+    const isActive = this.#metadata.isActiveController;
     // While no controller is active, the request waits for one, whose ACLs and super users may be others.
-    const isFinal = !mayForward || this.#metadata.isActiveController;
-    attempted({ response: null, hasArrived: false, refusal: isFinal ? 'denied' : undefined });
+    const isFinal = !mayForward || isActive;
+    if (!mayAskControl(kind.request.apiKey!, caller.rights, isFinal)) {
+      return attempted({ response: null, hasArrived: false, refusal: isFinal ? 'denied' : undefined });
+    }
+    const failed = (): void => attempted({ response: null, hasArrived });
+    execute(body, (response) => attempted({ response, hasArrived }), failed, caller);
+    if (isActive) caller.queued?.();
   }
 
   #refusalOf(failure: SendingFailure | undefined): Refusal | undefined {
@@ -288,7 +287,7 @@ export class ControllerLink {
     api: PeerApi<Request, Response>,
     body: Encodable<Message<Request>>,
     answered: Answered<Response>,
-    sender: ForwardingSender = THIS_NODE,
+    sender: ForwardingSender,
   ): boolean {
     if (sender.isSuspect === true) return this.#sendSuspect(api, body, answered, sender);
     const isMove = api.request.apiKey === ApiKey.AlterPartitionReassignments;

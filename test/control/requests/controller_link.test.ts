@@ -10,6 +10,7 @@ import type { BrokerRequests } from '../../../src/controller/broker_requests.ts'
 import type { ClusterMetadata } from '../../../src/control/cluster_metadata.ts';
 import type { ControlPorts } from '../../../src/control/control_ports.ts';
 import { ControllerLink } from '../../../src/control/requests/controller_link.ts';
+import { THIS_NODE } from '../../../src/control/requests/on_behalf.ts';
 import type { SocketEvents } from '../../../src/port/network.ts';
 import { ApiKey } from '../../../src/protocol/api_keys.ts';
 import { codecOf } from '../../../src/protocol/codec.ts';
@@ -56,7 +57,7 @@ test('a heartbeat does not share a connection with the requests of clients, whic
     },
   };
   for (let round = 0; round < 2; round++) {
-    link.forward(api, { topics: [] }, () => {});
+    link.forward(api, { topics: [] }, () => {}, THIS_NODE);
     link.ask(heartbeat, () => {});
   }
   deepEqual(connected, ['other:9093', 'other:9093']);
@@ -70,9 +71,9 @@ test('no request waits behind a reassignment, unless eight of them are unanswere
     return { write: () => true, destroy: () => {} };
   };
   const link = linkOver({ connect }, machine);
-  const reassign = (): boolean => link.forward(Call.AlterPartitionReassignments, { topics: [] }, () => {});
+  const reassign = (): boolean => link.forward(Call.AlterPartitionReassignments, { topics: [] }, () => {}, THIS_NODE);
   reassign();
-  link.forward(Call.CreateTopics, { topics: [] }, () => {});
+  link.forward(Call.CreateTopics, { topics: [] }, () => {}, THIS_NODE);
   deepEqual(connections.length, 2);
   for (let more = 0; more < 20; more++) reassign();
   deepEqual(connections.length, 9);

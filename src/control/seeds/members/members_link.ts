@@ -91,7 +91,7 @@ export class MembersLink {
 
   /** Asks the active controller for the members. `answered` gets null if there is no response. */
   describeMembers(answered: (members: DescribeMembersResponse | null) => void): void {
-    if (!this.#controllers.forward(Call.DescribeMembers, {}, answered)) answered(null);
+    if (!this.#controllers.forward(Call.DescribeMembers, {}, answered, THIS_NODE)) answered(null);
   }
 
   get nextMs(): number {
@@ -174,12 +174,13 @@ export class MembersLink {
     sender: Sender,
   ): boolean {
     if (!this.#isController) {
-      return this.#controllers.forward(Call.DescribeMembers, {}, (members) => {
+      const described: Answered<(typeof Call.DescribeMembers)['response']['fields']> = (members) => {
         const leader = members?.nodes.find(({ nodeId }) => nodeId === members.leaderId);
         if (leader !== undefined) this.#send(leader, api, body, answered, sender);
         // The membership quorum has no leader, or does not exist. Let the active controller return the right error.
         else if (!this.#controllers.forward(api, body, answered, sender)) answered(null);
-      });
+      };
+      return this.#controllers.forward(Call.DescribeMembers, {}, described, THIS_NODE);
     }
     if (this.#group === null || this.#group.leadership.isLeader) return false;
     const leader = this.#group.image.nodes.get(this.#group.leadership.leaderId);

@@ -22,6 +22,7 @@ import type { LogDirs } from '../../../log-dirs/log_dirs.ts';
 import type { ClusterMetadata } from '../../cluster_metadata.ts';
 import type { ControlPorts } from '../../control_ports.ts';
 import type { ControllerLink } from '../../requests/controller_link.ts';
+import { THIS_NODE } from '../../requests/on_behalf.ts';
 import { QuorumDescription } from '../../quorum/quorum_description.ts';
 import { listNodes } from '../../status/listed_nodes.ts';
 import type { VoterRejection } from '../../../consensus/events.ts';
@@ -139,7 +140,7 @@ export class MembershipRequests {
         (body, answer) => changes.leave(body, answer),
         { ...NO_GROUP, nodeId: -1, note: null },
         (askLeader) => (body, answer, fail) =>
-          askLeader(body.nodeId === THIS_NODE ? { ...body, nodeId } : body, answer, fail),
+          askLeader(body.nodeId === RECEIVING_NODE ? { ...body, nodeId } : body, answer, fail),
       ),
       link.ofLeader(
         Call.CreateJoinToken,
@@ -291,7 +292,7 @@ export class MembershipRequests {
 
   #describeQuorum(answered: (quorum: DescribedQuorum | null) => void): void {
     const { ports, metadata, controllers } = this.#options;
-    if (controllers.forward(Call.DescribeQuorum, ABOUT_METADATA, answered)) return;
+    if (controllers.forward(Call.DescribeQuorum, ABOUT_METADATA, answered, THIS_NODE)) return;
     answered(new QuorumDescription(ports.clock, metadata).describe(ABOUT_METADATA));
   }
 
@@ -357,6 +358,6 @@ export class MembershipRequests {
 }
 
 /** `nodeId` of a Leave request for the node that receives it. */
-const THIS_NODE = -1;
+const RECEIVING_NODE = -1;
 const NO_ADDRESS: Address = { host: '', port: 0 };
 const NO_JOINING = { ...NO_JOIN_RESULT, errorCode: JoinError.NOT_SUPPORTED, errorMessage: NO_GROUP.errorMessage };
