@@ -97,7 +97,7 @@ export function startServer(
     rareLog.error('an HTTP request has failed', { path: context.req.path, why: messageOf(error) });
     return failed(context);
   });
-  return listen({ config: config.http, application: app.fetch, connections, log, rareLog });
+  return listen({ config: config.http, application: app.fetch, connections, clock, log, rareLog });
 }
 
 /**

@@ -10,10 +10,14 @@ export const HTTP_METRICS = {
     { name: 'code', bound: 'the status codes of HTTP' },
   ),
   connections: gauge('millrace_http_connections', 'Open connections of the HTTP side.'),
-  drops: counter('millrace_http_dropped_connections_total', 'HTTP connections that the node has closed at a limit.', {
-    name: 'reason',
-    bound: 'crowded, slow, pipelined, malformed, tls',
-  }),
+  drops: counter(
+    'millrace_http_dropped_connections_total',
+    'HTTP connections that the node has closed at a limit, or because TLS has failed.',
+    {
+      name: 'reason',
+      bound: 'crowded, slow, pipelined, malformed, tls',
+    },
+  ),
   failures: counter(
     'millrace_http_collect_failures_total',
     'How often some metrics were missing from a scrape because of an error. The log has the cause.',

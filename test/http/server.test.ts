@@ -204,7 +204,7 @@ test('TLS follows its key store, and takes a client certificate as a login witho
     'listener.name.http.ssl.client.auth=requested\nlistener.name.http.ssl.principal.mapping.rules=DEFAULT',
     `listener.name.http.ssl.truststore.location=${fileWith(t, first.certificate)}`,
   ];
-  const { url } = await smallServer(t, file.join('\n'));
+  const { url, lines } = await smallServer(t, file.join('\n'));
   const ca = first.certificate;
   writeFileSync(store, 'damaged before the first connection');
   equal((await get(`${url}/livez`, { ca })).status, 200);
@@ -216,6 +216,7 @@ test('TLS follows its key store, and takes a client certificate as a login witho
   equal((await get(`${url}/metrics`, proxied)).body.includes('orders'), false);
   await rejects(get(`${url}/events`, { ca, key: strange, cert: strange }));
   const plain = await get(`${url.replace('https', 'http')}/livez`);
+  match(lines.join(''), /audit=login-failed .*listener=HTTP mechanism=TLS/);
   deepEqual([plain.status, plain.body], [400, 'this port needs TLS; use https:// instead of http://\n']);
   for (const bytes of [HEADER_BYTES_MAX, 2 * HEADER_BYTES_MAX]) {
     equal((await get(`${url}/livez`, { ca, headers: { cookie: 'x'.repeat(bytes) } })).status, 431);

@@ -2,14 +2,16 @@ import { once } from 'node:events';
 import { createServer as createHttpServer, type Server as HttpServer } from 'node:http';
 import { createServer, type AddressInfo, type Socket } from 'node:net';
 
-import type { HttpConfig } from '../../config/http_config.ts';
+import { HTTP_LISTENER, type HttpConfig } from '../../config/http_config.ts';
 import { addressesOf, listenAddressOf, withoutMapping } from '../../platform/host_addresses.ts';
 import { bindAtOnce } from '../../platform/network/bound_socket.ts';
 import { descriptorOf } from '../../platform/network/descriptors.ts';
 import type { ReloadingContext } from '../../platform/tls/reloading.ts';
 import { STORE_CHECK_MS } from '../../port/tls.ts';
 import { isError, messageOf } from '../../platform/thrown_values.ts';
+import type { Clock } from '../../port/clock.ts';
 import type { Log } from '../../port/log.ts';
+import { AuditLog } from '../../security/audit_log.ts';
 import type { Connection, Connections } from './connections.ts';
 import { exchange, HEADERS_MAX, refuse, type Application } from './exchange.ts';
 import { Incoming } from './incoming.ts';
@@ -22,6 +24,7 @@ export interface ListenerOptions {
   readonly application: Application;
   readonly connections: Connections;
   readonly log: Log;
+  readonly clock: Pick<Clock, 'monotonicMs'>;
   /** For what a client can cause again and again. */
   readonly rareLog: Log;
 }
@@ -42,6 +45,7 @@ export async function listen(options: ListenerOptions): Promise<Listening> {
   // Without this, a faulty renewal before the first connection would leave no certificate to keep. With `millrace.secure`,
   // the node may have yet to get its own.
   if (config.tls?.isFixed === false) tls!.current();
+  const audit = new AuditLog(log, options.clock);
   const known = new WeakMap<object, Connection>();
   const parser = createParser(options, known);
   const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
@@ -55,7 +59,7 @@ export async function listen(options: ListenerOptions): Promise<Listening> {
       makePausable(stream);
     };
     if (tls === null) serve(socket);
-    else refusePlainText(socket, connection, rareLog, () => secure(tls, socket, connection, serve, rareLog));
+    else refusePlainText(socket, connection, rareLog, () => secure(tls, socket, connection, serve, audit));
   });
   const address = host === '' ? '' : (listenAddressOf(await addressesOf(host)) ?? host);
   const bound = bindAtOnce(address, port, false);
@@ -174,10 +178,10 @@ function secure(
   socket: Socket,
   connection: Connection,
   serve: (stream: Socket) => void,
-  log: Log,
+  audit: AuditLog,
 ): void {
   const failed = (why: string): void => {
-    log.info('the TLS handshake of an HTTP client has failed', { address: connection.address, why });
+    audit.loginFailed(null, connection.address, HTTP_LISTENER, 'TLS', why);
     connection.close('tls');
   };
   // With `millrace.secure`, a new node has no certificate until it has reached its cluster.
