@@ -23,6 +23,8 @@ export async function alterConfigs(
   confirm?: (dangers: readonly string[]) => Promise<void>,
 ): Promise<ChangedConfigs> {
   const { unset = [], dryRun = false } = change;
+  const withValue = unset.find((name) => name.includes('='));
+  if (withValue !== undefined) throw new AdminError('invalid', `unset a config by its key alone, not ${withValue}`);
   const set = Object.keys(change.set ?? {});
   // The defaults of all brokers list only what is set, so one broker tells the names.
   const isDefault = 'nodeId' in owner && owner.nodeId === null;

@@ -7,6 +7,7 @@ import { ZERO_UUID } from '../base/uuid.ts';
 import { accepted, AdminError, orFailure, unlessDenied } from './admin_error.ts';
 import { distinctNodes } from './brokers.ts';
 import type { ClusterClient } from './cluster_client.ts';
+import { retentionDangers } from './config_dangers.ts';
 import { configList, describeConfigs } from './configs.ts';
 import { partitionsToCreate } from './coordinator_partitions.ts';
 import { replicaSizes } from './log_dirs.ts';
@@ -101,6 +102,7 @@ export async function createTopic(cluster: ClusterClient, topic: NewTopic): Prom
     partitions: known(created.numPartitions),
     replicationFactor: known(created.replicationFactor),
     dryRun,
+    warnings: retentionDangers({ set: configs }),
   };
 }
 

@@ -16,6 +16,8 @@ export type QuotaEntity = v.InferOutput<typeof quotaEntity>;
 export const quota = v.object({ entity: quotaEntity, limits: v.record(v.string(), v.number()) });
 export type Quota = v.InferOutput<typeof quota>;
 
-/** The input and output of `PATCH /quotas`. Null removes a limit. */
+/** The input of `PATCH /quotas`. Null removes a limit. */
 export const quotaChange = v.object({ entity: quotaEntity, limits: v.record(v.string(), v.nullable(limit)) });
 export type QuotaChange = v.InferOutput<typeof quotaChange>;
+
+export const changedQuota = v.object({ ...quotaChange.entries, warnings: v.array(v.string()) });

@@ -53,6 +53,7 @@ export const createdTopic = v.object({
   partitions: v.nullable(v.number()),
   replicationFactor: v.nullable(v.number()),
   dryRun: v.boolean(),
+  warnings: v.array(v.string()),
 });
 export type CreatedTopic = v.InferOutput<typeof createdTopic>;
 

@@ -29,8 +29,6 @@ export async function changeConfigs(
   { set = [], unset, dryRun }: ConfigOptions,
   session?: Session,
 ): Promise<Report & { readonly facts: ChangedConfigs }> {
-  const withValue = unset?.find((name) => name.includes('='));
-  if (withValue !== undefined) throw new AdminError('invalid', `--unset takes a key without a value, not ${withValue}`);
   const facts = await alterConfigs(cluster, owner, { set: configsOf(set), unset, dryRun }, async (dangers) => {
     await session?.confirm('Change the configs anyway?', dangers.map(warningText).join(''));
   });

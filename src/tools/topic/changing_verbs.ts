@@ -1,7 +1,6 @@
 import type { Command } from 'commander';
 import { AdminError, beforeChange, orFailure } from '../../admin/admin_error.ts';
 import type { ClusterClient } from '../../admin/cluster_client.ts';
-import { retentionDangers } from '../../admin/config_dangers.ts';
 import { checkedName, checkSameTopics, existingTopics } from '../../admin/partitions.ts';
 import type { CreatedTopic } from '../../admin/shapes/topics.ts';
 import { SKIPS_IN_NEW_PARTITIONS } from '../../admin/topic_words.ts';
@@ -57,12 +56,13 @@ async function create(
   options: CreateOptions,
 ): Promise<number> {
   const configs = configsOf(options.config ?? []);
-  const warnings = retentionDangers({ set: configs });
   for (const name of new Set(names.map(checkedName))) {
     const created = await orFailure(createTopic(cluster, { ...options, name, configs }));
-    if (!(created instanceof AdminError)) print({ text: createdText(created), facts: created, warnings });
-    else if (!options.ifNotExists || created.errorCode !== ErrorCode.TOPIC_ALREADY_EXISTS) throw created;
-    else print({ text: `Topic ${name} exists already.\n`, facts: { name, existed: true } });
+    if (!(created instanceof AdminError)) {
+      print({ text: createdText(created), facts: created, warnings: created.warnings });
+    } else if (options.ifNotExists && created.errorCode === ErrorCode.TOPIC_ALREADY_EXISTS) {
+      print({ text: `Topic ${name} exists already.\n`, facts: { name, existed: true } });
+    } else throw created;
   }
   return 0;
 }

@@ -338,7 +338,7 @@ describe('ACLs, users and quotas', { timeout: 2 * hangLimitMs }, () => {
       /would miss \d+ topics? that you may not/,
     );
     const quota = { entity: { user: 'eve' }, limits: { producer_byte_rate: 5 } };
-    await root.ask('PATCH', '/quotas', quota);
+    deepEqual(await root.ask('PATCH', '/quotas', quota), { ...quota, warnings: [] });
     await becomes(listed('/quotas'), [quota]);
     deepEqual(await root.ask('DELETE', `/acls?${new URLSearchParams(acl).toString()}`), { acls: [acl] });
     await root.ask('DELETE', '/users?name=eve');

@@ -73,6 +73,7 @@ describe('commands for topics, brokers and the cluster', { skip: skipOnKafka }, 
     await cli.expect('topic create orders -p 2 -c segment.ms=60000', /2 partitions and replication factor 3/);
     await cli.refuses('topic create orders', /TOPIC_ALREADY_EXISTS/);
     await cli.expect('topic create orders --if-not-exists', /exists already/);
+    await cli.refuses('topic alter orders --unset retention.ms=7', /unset a config by its key alone/);
     await cli.expect('topic alter orders --set retention.ms=9223372036854775807 --unset segment.ms');
     await cli.until('topic describe orders', /retention.ms +topic +9223372036854775807\n$/);
     await cli.refuses('topic partitions orders --count 2 --yes', /can only grow/);

@@ -1,10 +1,11 @@
 import * as v from 'valibot';
 
+import { quotaWarnings } from '../../../admin/access_warnings.ts';
 import { createAcls, deleteAcls, listAcls } from '../../../admin/acls.ts';
 import { changeQuota, entityText, listQuotas } from '../../../admin/quotas.ts';
 import { acl, aclList, createdAcls, newAcls } from '../../../admin/shapes/acls.ts';
 import { pageOf } from '../../../admin/shapes/common.ts';
-import { quota, quotaChange } from '../../../admin/shapes/quotas.ts';
+import { changedQuota, quota, quotaChange } from '../../../admin/shapes/quotas.ts';
 import { savedUser, scramUser, userName, userPassword } from '../../../admin/shapes/users.ts';
 import { deleteUser, listUsers, setPassword } from '../../../admin/users.ts';
 import { paged, pageQuery } from '../paging.ts';
@@ -81,7 +82,10 @@ export const securityRoutes: readonly ApiRoute[] = [
     summary:
       'Set or remove limits of a user, a client id or an IP address. Null removes a limit, and as a name it means the default',
     input: quotaChange,
-    output: quotaChange,
-    respond: ({ input, user }) => changeQuota(user.cluster, input),
+    output: changedQuota,
+    respond: async ({ input, user }) => ({
+      ...(await changeQuota(user.cluster, input)),
+      warnings: quotaWarnings(input.entity),
+    }),
   }),
 ];
