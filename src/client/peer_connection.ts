@@ -118,7 +118,9 @@ export class PeerConnection implements SocketEvents {
       const why = 'the login was still waiting for its OAuth issuer or Kerberos server';
       return this.end({ failure: 'timed-out', why, cause, awaitedCredentials: true });
     }
-    this.end({ failure: 'timed-out', why: 'there was no response in time', cause });
+    const { progress } = this.#frames;
+    const why = progress === null ? 'there was no response in time' : `only ${progress} of a response came in time`;
+    this.end({ failure: 'timed-out', why, cause });
   }
 
   /**

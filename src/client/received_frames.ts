@@ -28,6 +28,11 @@ export class ReceivedFrames {
     return this.#lengthField[0] === TLS_ALERT;
   }
 
+  /** Says how much of an incomplete frame has arrived. Null between frames. */
+  get progress(): string | null {
+    return this.#frame === null ? null : `${this.#frameBytes} of ${this.#frame.length} bytes`;
+  }
+
   /** Returns the memory for the next bytes. */
   destination(): Uint8Array {
     const missing = this.#frame === null ? 0 : this.#frame.length - this.#frameBytes;
