@@ -40,6 +40,8 @@ export interface RequestOrigin {
   /** Ignores what arrives from now on, and ends the connection after the requests that have arrived. */
   cut?(why: string): void;
   readonly isCut?: boolean;
+  /** Notes that records with acks=0 were rejected. Only the end of the connection tells their client, so that must come soon. */
+  rejectedWithoutAcks?(errorCode: number): void;
   /** True once the client has closed its side. Its requests are still answered, but it has probably gone. */
   readonly hasEnded?: boolean;
   /** True once no further request is read, for example because the client has closed its side or the node stops. */

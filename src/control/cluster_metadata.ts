@@ -22,7 +22,7 @@ import type { Log } from '../port/log.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import { counter, type CounterBlock } from '../shared-memory/counters.ts';
 import type { PartitionColumns, PartitionColumnsWriter, PartitionValues } from '../shared-memory/partition_columns.ts';
-import { REJOINING_ADVICE, type LogDirs } from '../log-dirs/log_dirs.ts';
+import type { LogDirs } from '../log-dirs/log_dirs.ts';
 import { ActiveController } from './active_controller.ts';
 import { CommittedMetadata } from './committed_metadata.ts';
 import type { ControlPorts } from './control_ports.ts';
@@ -352,14 +352,14 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
       if (problem === null) this.brokersChanged();
       this.#isApplyingSnapshot = false;
       if (rejection !== null) return this.failed(rejection);
-      if (problem !== null) return this.#failToApply(problem);
+      if (problem !== null) return this.#fail(problem);
       this.observer?.applied(this.#isKnown ? 'snapshot' : 'start');
       this.#isKnown = true;
       this.#configure();
       this.#reportLeader();
     } else {
       const problem = metadata.advance(highWatermark);
-      if (problem !== null) return this.#failToApply(problem);
+      if (problem !== null) return this.#fail(problem);
       if (this.#haveConfigsChanged) this.#configure();
       this.#options.counters.add(counter.uncleanElections, this.#uncleanElections.report());
       this.observer?.applied('records');
@@ -494,12 +494,6 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
       warn: (message, why) => log.warn(message, { why }),
       failed: (why) => this.#fail(why),
     });
-  }
-
-  #failToApply(why: string): void {
-    this.#fail(
-      this.#member!.isSoleVoter ? why : `${why}. If only this node fails so, its log is damaged. ${REJOINING_ADVICE}`,
-    );
   }
 
   #fail(why: string): void {

@@ -199,7 +199,7 @@ export class ProduceDistribution implements UnpackingRequest, PausedRequest {
     if (this.#step === 'await log' || this.#step === 'await metadata') {
       if (this.#step === 'await metadata') this.#findTopic(request);
       this.#step = null;
-      this.#admit(request);
+      this.#admit(request, true);
     } else if (this.#topic === null && this.#step !== null) {
       noteOutcome(request, this.#at, unknownTopic(request), -1, -1, -1);
       this.#step = null;
@@ -242,12 +242,12 @@ export class ProduceDistribution implements UnpackingRequest, PausedRequest {
       if (this.#isInTopic) this.#enterTopic(request);
     }
     this.#at = this.#template.partition(walker.partitionIndex);
-    this.#admit(request);
+    this.#admit(request, false);
     return true;
   }
 
   /** Hands out or rejects the current batch, unless it must wait for its log or be unpacked first. */
-  #admit(request: Request): void {
+  #admit(request: Request, hasWaited: boolean): void {
     const walker = this.#walker;
     this.#origin = FROM_CLIENT;
     const rejection = this.#verification === null ? this.#rejection(request) : this.#rejectionOfVerified(request);
@@ -255,6 +255,8 @@ export class ProduceDistribution implements UnpackingRequest, PausedRequest {
       // A transactional batch has waited before its verification, whose result is final.
       this.#step = this.#verification === null ? this.#waitInsteadOf(rejection, request) : null;
       if (this.#step !== null) return;
+      // To close at once would lose the records for other partitions that have gathered during the wait.
+      if (hasWaited && request.silent) request.origin.cut?.(WAITED_IN_VAIN);
       return this.#rejectAtOnce(request, rejection);
     }
     if (this.#continuesRejected(request)) this.#origin |= BEHIND_REJECTED_LATER;
@@ -271,7 +273,7 @@ export class ProduceDistribution implements UnpackingRequest, PausedRequest {
   }
 
   #waitInsteadOf(rejection: ErrorCode, request: Request): Step {
-    if (!WITHOUT_LEADER.has(rejection)) return null;
+    if (!WITHOUT_LEADER.has(rejection) || request.closes) return null;
     const host = this.#host;
     if (rejection !== ErrorCode.NOT_LEADER_OR_FOLLOWER) {
       return shouldAwaitMetadata(request, host) ? 'await metadata' : null;
@@ -505,6 +507,7 @@ const RETRIED: ReadonlySet<number> = new Set([
 const TIMEOUT_MS_MIN = 1000;
 /** A request may decompress to as much as one batch may, and to this many times its own size in addition. */
 const USUAL_RATIO_MAX = 32;
+const WAITED_IN_VAIN = 'records with acks=0 for a partition that is unknown or not ready on this node';
 const LOG_POLL_MS = 5;
 const MEMORY_WAIT_MS_MAX = 30_000;
 const NO_MEMORY = "the batch finds no memory in the topic's compression.type; raise millrace.arena.bytes";

@@ -1,5 +1,5 @@
 import type { RecordErrors } from '../../partition/record_errors.ts';
-import { ErrorCode, errorName } from '../../protocol/errors.ts';
+import { ErrorCode } from '../../protocol/errors.ts';
 import { insertDetails, patchProducePartition, type PartitionDetails } from '../../protocol/produce_response.ts';
 import { endpointsOf } from '../current_leaders.ts';
 import type { ApiHost } from '../host.ts';
@@ -14,10 +14,9 @@ export function noteOutcome(
   logAppendTimeMs: number,
   logStartOffset: number,
 ): void {
-  // Only the end of its connection tells such a client. The requests that have arrived are served first, or their records
-  // would be lost, or stored without a response.
-  if (errorCode !== ErrorCode.NONE && request.silent && !request.isAbandoned) {
-    request.origin.cut?.(`records with acks=0 that were rejected with ${errorName(errorCode)}`);
+  if (errorCode !== ErrorCode.NONE && request.silent) {
+    if (request.origin.isCut !== true) request.closes = true;
+    request.origin.rejectedWithoutAcks?.(errorCode);
   }
   // Like Kafka, states the log start offset only if the error is about the records.
   const hasLogStart = errorCode === ErrorCode.NONE || !WITHOUT_LOG_START.has(errorCode);

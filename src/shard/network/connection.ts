@@ -3,6 +3,7 @@ import { beginsWithProxyHeader, PROXY_HEADER } from '../../base/proxy_header.ts'
 import { UNKNOWN_SOFTWARE, type Request, type RequestOrigin } from '../../api/request.ts';
 import type { Socket, SocketEvents } from '../../port/network.ts';
 import { ApiKey } from '../../protocol/api_keys.ts';
+import { errorName } from '../../protocol/errors.ts';
 import { isProduceWithoutAcks } from '../../protocol/produce_walker.ts';
 import type { ServerLogin } from '../../security/sasl/server_login.ts';
 import { ANONYMOUS, LentSession, Session } from '../../security/session.ts';
@@ -78,6 +79,8 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
   hasProduced = false;
   /** True if the last request was a Produce with acks=0. Such a client may never read, so it notices only a failed write. */
   mayOnlyWrite = false;
+  /** When records with acks=0 were first rejected, or Infinity. */
+  rejectedMs = Infinity;
   /** True once `LateRequests` has seen a change of this connection. */
   hasSentChange = false;
   /** See `RequestOrigin`. -1 before the first request. */
@@ -313,6 +316,13 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
     this.#owner.dropBehind(this, why);
   }
 
+  rejectedWithoutAcks(errorCode: number): void {
+    if (this.rejectedMs !== Infinity || !this.isOpen) return;
+    this.rejectedMs = this.#owner.nowMs();
+    if (this.isCut || this.isRefused) return;
+    this.#owner.logClosing(this, `records with acks=0 that were rejected with ${errorName(errorCode)}`);
+  }
+
   copied(bytes: number): void {
     this.#owner.copied(bytes);
   }
@@ -465,6 +475,7 @@ interface ConnectionOwner {
   readAhead(connection: Connection, proceed: (isAwaited: boolean) => void): void;
   secured(connection: Connection): void;
   closed(connection: Connection, tlsFailure?: string): void;
+  logClosing(connection: Connection, why: string): void;
   drop(connection: Connection, why: string): void;
   dropBehind(connection: Connection, why: string): void;
   cancelThrottle(connection: Connection): void;

@@ -317,7 +317,7 @@ export class Connections {
   /** Closes a connection at once because of what its client did, and logs why. */
   drop(connection: Connection, why: string): void {
     if (!connection.isOpen) return;
-    this.#logClosing(connection, why);
+    this.logClosing(connection, why);
     this.close(connection);
   }
 
@@ -325,7 +325,7 @@ export class Connections {
   dropInTurn(connection: Connection, why: string): void {
     if (!connection.isOpen || connection.isRefused) return;
     connection.isRefused = true;
-    this.#logClosing(connection, why);
+    this.logClosing(connection, why);
     this.send(connection);
   }
 
@@ -334,12 +334,12 @@ export class Connections {
     if (!connection.isOpen || connection.isRefused) return;
     connection.isCut = true;
     connection.closesWhenSent = true;
-    this.#logClosing(connection, why);
+    this.logClosing(connection, why);
     this.#host.stopWaiting(connection);
     this.#finishIfDone(connection);
   }
 
-  #logClosing(connection: Connection, why: string): void {
+  logClosing(connection: Connection, why: string): void {
     const peer = `${connection.remoteAddress}:${connection.socket.remotePort}`;
     const { principal } = connection.session;
     const fields = { peer, listener: this.#host.listenerName(connection.listener), why };
@@ -381,7 +381,7 @@ export class Connections {
   closed(connection: Connection, tlsFailure?: string): void {
     if (tlsFailure !== undefined) {
       if (connection.socket.tls === null) this.#host.certificates.failed(connection, tlsFailure);
-      else this.#logClosing(connection, `TLS has failed: ${tlsFailure}`);
+      else this.logClosing(connection, `TLS has failed: ${tlsFailure}`);
     }
     releaseRanges(connection.unsent);
     connection.unsent.length = 0;
@@ -501,6 +501,9 @@ export class Connections {
         // The client has got all responses, or at least the kernel has them. It does not close its side.
         const isDone = (idleMs >= SILENCE_MS_MAX || connection.mayOnlyWrite) && !connection.socket.holdsWrittenBytes;
         if (isDone || nowMs - connection.finishedMs >= FINISH_MS_MAX) this.close(connection);
+      } else if (!connection.isSevered && nowMs - connection.rejectedMs >= REJECTED_MS_MAX) {
+        // An earlier request holds up the end, while the client goes on losing records. `sever` keeps those that are queued.
+        connection.socket.destroy();
       } else if (connection.isBlocked) {
         if (connection.stalledMs(nowMs) >= STALL_MS_MIN) stalled.push(connection);
       } else if (connection.isPausedFor(PAUSED_FOR_THROTTLE)) {
@@ -584,3 +587,5 @@ const STALL_MS_MIN = 10_000;
 const SILENCE_MS_MAX = 1000;
 /** After this side was closed, the connection is closed at this time even if the client continues to send. So is a severed one. */
 const FINISH_MS_MAX = 30_000;
+/** How long a connection may stay open after its records with acks=0 were rejected. */
+const REJECTED_MS_MAX = 1000;

@@ -71,18 +71,22 @@ test('a client is closed at once if its first Produce with acks=0 is refused, be
   }
 });
 
-test('records with acks behind rejected ones with acks=0 get their response, and the log says why the connection ends', () => {
+test('after rejected records with acks=0, a connection is served while an earlier request waits, but only briefly', () => {
   const shard = new SmallShard();
   const socket = shard.connect();
   socket.deliver(produceFrame(1, [HERE], 0));
-  socket.deliver(produceFrame(2, [HERE], 1));
+  socket.deliver(produceFrame(2, [HERE], 0));
   shard.settle();
+  const stuck = shard.appendsHere.splice(0, 1);
   answerNext(shard.appendsHere, ErrorCode.NOT_LEADER_OR_FOLLOWER, -1);
+  socket.deliver(produceFrame(3, [HERE], 0));
   shard.settle();
-  answerNext(shard.appendsHere, 0, 7);
+  assert.deepEqual([shard.appendsHere.length, socket.isDestroyed], [1, false]);
+  shard.nowMs += 2 * SECOND;
   shard.settle();
-  assert.deepEqual([splitResponses(socket.takeSent()).length, socket.hasEnded], [1, true]);
+  assert.ok(socket.isDestroyed);
   assert.deepEqual(shard.rejections, ['records with acks=0 that were rejected with NOT_LEADER_OR_FOLLOWER']);
+  answerNext(stuck, 0, 7);
 });
 
 test('a client that has had a response since its records with acks=0 gets an orderly end', () => {
