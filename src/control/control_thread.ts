@@ -409,7 +409,7 @@ export class ControlThread implements ChannelHandler {
 
   #listen(): void {
     this.#phase = 'listening';
-    this.#startAndStop.listening.open(false, () => this.#foundation.founderMark.whenRemoved(() => this.#register()));
+    this.#startAndStop.listening.open(false, () => this.#foundation.firstStartMark.whenRemoved(() => this.#register()));
   }
 
   /** Registers the node with the active controller, now that all ports are known. It is then elected leader of its partitions. */

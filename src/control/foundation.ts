@@ -16,7 +16,7 @@ import { ListenerPorts } from '../shard/shard_boot.ts';
 import { PartitionColumnsWriter } from '../shared-memory/partition_columns.ts';
 import { RecoveryPoints } from '../shared-memory/recovery_points.ts';
 import { findOutdatedConfirmation, noteDirectories } from '../log-dirs/directory_note.ts';
-import { FounderMark } from '../log-dirs/founder_mark.ts';
+import { FirstStartMark } from '../log-dirs/first_start_mark.ts';
 import { openLogDirs, type LogDirs } from '../log-dirs/log_dirs.ts';
 import { findUnknownBroker } from '../log-dirs/unknown_broker.ts';
 import { ClusterMetadata } from './cluster_metadata.ts';
@@ -51,7 +51,7 @@ export interface Foundation {
   /** Gives each replica in the metadata its row, shard and log directory. */
   readonly localReplicas: LocalReplicas;
   readonly directoryCheck: DirectoryCheck;
-  readonly founderMark: FounderMark;
+  readonly firstStartMark: FirstStartMark;
   readonly replicaDirectories: ReplicaDirectories;
   readonly replacedLogs: ReplacedLogs;
   readonly topicConfigs: TopicConfigs;
@@ -162,7 +162,7 @@ function buildMetadata(
     metadata,
     localReplicas,
     directoryCheck,
-    founderMark: new FounderMark(ports, directories),
+    firstStartMark: new FirstStartMark(ports, directories),
     replicaDirectories,
     replacedLogs,
     topicConfigs,
@@ -187,7 +187,7 @@ function openMetadata(
     const knowsTopic = (id: string): boolean => image.topicById(id) !== undefined || localReplicas.wasDeleted(id);
     directoryCheck.noteFormerProcess();
     missing =
-      parts.founderMark.check(config.nodeId, metadata.log.voters, image.cluster) ??
+      parts.firstStartMark.check(config.nodeId, metadata.log.voters, image.cluster) ??
       findUnknownBroker(ports, directories, isKnown, knowsTopic) ??
       findOutdatedConfirmation(directories, config, image) ??
       // This comes before `findRefusal`, which would advise giving up the successor, without saying that the logs here are outdated.

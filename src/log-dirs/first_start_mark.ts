@@ -2,24 +2,25 @@
  * Notices a disk that was formatted with `--initial-controllers` a second time. It has the id of the disk that is lost or not
  * mounted, and so its vote. If both take turns, the cluster forgets committed metadata.
  *
- * A founder's first start leaves a mark, which stays until the node has seen the committed metadata. A node registers only
+ * The first start of a first voter leaves a mark, which stays until the node has seen the committed metadata. A node registers only
  * after that. So if the metadata has a registration while the mark exists, another disk has had this id.
  */
 import type { NodeConfig } from '../config/node_config.ts';
 import type { ReplicaKey } from '../consensus/replica_key.ts';
 import type { QuorumFacts } from '../consensus/voter.ts';
+import { readWholeFile, replaceFile } from '../log/atomic_file.ts';
 import type { ClusterImage } from '../metadata/cluster_image.ts';
-import { DiskError, type Disk } from '../port/disk.ts';
+import { DiskError } from '../port/disk.ts';
 import { metadataUnusable, reasonOf, type LogDirs } from './log_dirs.ts';
 import type { StoragePorts } from './storage_ports.ts';
 
 /**
  * Leaves the mark if the format has named this directory as a voter. Call it only for a metadata log that was never used. Blocks.
  *
- * The mark is beside the log, so it outlasts `millrace quorum rejoin`.
+ * The mark lists the other first voters. It is beside the log, so it outlasts `millrace quorum rejoin`.
  */
-export function markFounder(
-  disk: Disk,
+export function markFirstStart(
+  { disk, kernels }: Pick<StoragePorts, 'disk' | 'kernels'>,
   metadataPath: string,
   { quorum }: NodeConfig,
   { kraftVersion, voters }: QuorumFacts,
@@ -27,14 +28,12 @@ export function markFounder(
 ): DiskError | null {
   const isAlone = quorum.isOnlyMember && voters.length === 1;
   if (kraftVersion === 0 || isAlone || !isAmong(voters, self)) return null;
-  const file = disk.open(pathIn(metadataPath), 'write');
-  if (file instanceof DiskError) return file;
-  file.close();
-  return disk.syncDirectory(metadataPath);
+  const others = voters.filter(({ id }) => id !== self.id).map(({ id }) => `${id}\n`);
+  return replaceFile(disk, pathIn(metadataPath), kernels.encodeText(others.join('')));
 }
 
 /** The mark as a start finds it. */
-export class FounderMark {
+export class FirstStartMark {
   readonly #ports: Pick<StoragePorts, 'disk' | 'log'>;
   readonly #directories: LogDirs;
   /** Not null while the removal is being synced. */
@@ -50,11 +49,14 @@ export class FounderMark {
     const { disk, log } = this.#ports;
     const { path } = this.#directories.metadata;
     if (!disk.exists(pathIn(path))) return null;
-    if (this.#hasIdOfAnother(nodeId, voters, cluster)) {
+    const others = readWholeFile(disk, pathIn(path));
+    if (others instanceof DiskError) return metadataUnusable(path, reasonOf(this.#ports, others));
+    if (this.#mayHaveIdOfAnother(nodeId, others.length > 0, voters, cluster)) {
       return (
-        `The log directory ${path} is newly formatted, but has the id of a disk on which node ${nodeId} has run before. ` +
+        `The log directory ${path} is newly formatted, but node ${nodeId} has run before on another disk, which may have the same id. ` +
         'Mount that disk, and take --initial-controllers out of the start script. If the disk is lost for good, move these files away, ' +
-        "format the directory with --no-initial-controllers --ignore-formatted, and follow 'Replace a node that has lost its data' in docs/cluster.md."
+        "format the directory with --no-initial-controllers --ignore-formatted, and follow 'Replace a node that has lost its data' in docs/cluster.md. " +
+        `If you have copied all files of that disk here, delete ${pathIn(path)}.`
       );
     }
     const failure = disk.unlink(pathIn(path));
@@ -62,7 +64,7 @@ export class FounderMark {
     const waiting: (() => void)[] = (this.#waiting = []);
     disk.syncDirectoryLater(path, (error) => {
       const why = error?.toString();
-      if (why !== undefined) log.warn('cannot remove millrace-founder for good; delete it if it comes back', { why });
+      if (why !== undefined) log.warn('cannot sync; if millrace-first-start comes back, delete it', { why });
       this.#waiting = null;
       for (const proceed of waiting) proceed();
     });
@@ -75,16 +77,22 @@ export class FounderMark {
     else this.#waiting.push(proceed);
   }
 
-  #hasIdOfAnother(nodeId: number, voters: readonly ReplicaKey[], { brokers, controllers }: ClusterImage): boolean {
+  #mayHaveIdOfAnother(
+    nodeId: number,
+    hadOthers: boolean,
+    voters: readonly ReplicaKey[],
+    { brokers, controllers }: ClusterImage,
+  ): boolean {
     const { all, metadata, placed } = this.#directories;
     // Apache Kafka and older builds do not remove the mark, but they create partitions.
     if (placed.values().some((logs) => logs.some(({ directory }) => all[directory] === metadata))) return false;
     const broker = brokers.get(nodeId);
-    if (!isAmong(voters, { id: nodeId, directoryId: metadata.id })) {
-      return broker?.logDirectories.includes(metadata.id) === true;
-    }
+    const hasVote = isAmong(voters, { id: nodeId, directoryId: metadata.id });
     // An only voter with old metadata was restored from a backup.
-    return voters.length > 1 && (broker !== undefined || controllers.has(nodeId));
+    if (hasVote && voters.length === 1) return false;
+    // With `--standalone`, the only first voter gets a new id. It can have got an old one only if the cluster knows that.
+    const mayBeOld = hadOthers || hasVote || broker?.logDirectories.includes(metadata.id) === true;
+    return mayBeOld && (broker !== undefined || controllers.has(nodeId));
   }
 }
 
@@ -93,5 +101,5 @@ function isAmong(voters: readonly ReplicaKey[], self: ReplicaKey): boolean {
 }
 
 function pathIn(metadataPath: string): string {
-  return `${metadataPath}/millrace-founder`;
+  return `${metadataPath}/millrace-first-start`;
 }

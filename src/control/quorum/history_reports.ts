@@ -5,7 +5,8 @@ const MESSAGES: Readonly<Record<Disagreement['kind'], string>> = {
   differs:
     'the leader has the same cluster id as this node, but another history, so this node does not follow it and keeps its ' +
     'files; controllers have lost their data, or controller.quorum.voters was changed; stop the nodes with the wrong ' +
-    'history and see millrace quorum recover --help, or stop this node and see millrace quorum rejoin --help',
+    'history and see millrace quorum recover --help, or stop this node and see millrace quorum rejoin --help; but if a ' +
+    'script has formatted this disk again with --initial-controllers, do not rejoin: mount the former disk, or replace the node',
   superseded:
     'The quorum was recovered from a log that lacks metadata of this node, so the two have different histories. This node ' +
     'keeps its files. To give up its metadata and keep its partitions, run millrace quorum rejoin. To keep its metadata, ' +

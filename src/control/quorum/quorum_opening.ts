@@ -12,7 +12,7 @@ import { readQuorumState, type QuorumState } from '../../metadata/quorum_state.t
 import { KRAFT_VERSION_MAX, KRAFT_VERSIONS } from '../../metadata/quorum_voters.ts';
 import { REJOINING_ADVICE, type LogDirs } from '../../log-dirs/log_dirs.ts';
 import { voterEndpointsOf } from '../../log-dirs/format_facts.ts';
-import { markFounder } from '../../log-dirs/founder_mark.ts';
+import { markFirstStart } from '../../log-dirs/first_start_mark.ts';
 import { DiskError } from '../../port/disk.ts';
 import { membershipLogPath } from '../../seeds/members/membership_topic.ts';
 import type { ControlPorts } from '../control_ports.ts';
@@ -57,7 +57,7 @@ export function openMetadataLog(ports: ControlPorts, config: NodeConfig, directo
     return withRemedy(`the log in ${directory} is empty, but it had committed records`, config);
   }
   const isUnused = election === null && files.endOffset === 0;
-  const unmarked = isUnused ? markFounder(ports.disk, metadata.path, config, files, self) : null;
+  const unmarked = isUnused ? markFirstStart(ports, metadata.path, config, files, self) : null;
   if (unmarked !== null) return unmarked.toString();
   const forgotten = findForgottenControllers(ports, config, files);
   if (forgotten !== null) return forgotten;

@@ -115,7 +115,7 @@ test('a founder whose disk was formatted again does not start, also as a mere co
         world.runUntil(() => node.state === 'down', 60_000),
         `${variant} ${attempt}: ${nodes.describe()}`,
       );
-      assert.match(node.exits.at(-1)!.reason, /is newly formatted, but has the id of a disk on which node 3 has run/);
+      assert.match(node.exits.at(-1)!.reason, /is newly formatted, but node 3 has run before on another disk/);
     }
     if (variant === 'controller') continue;
     restore(node.disk, former);

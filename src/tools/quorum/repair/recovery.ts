@@ -17,7 +17,7 @@ import { RECOVERY_POINT_NAME } from '../../../metadata/recovery_point.ts';
 import type { Disk, File } from '../../../port/disk.ts';
 import { DiskError } from '../../../port/disk.ts';
 import { voterEndpointsOf } from '../../../log-dirs/format_facts.ts';
-import { markFounder } from '../../../log-dirs/founder_mark.ts';
+import { markFirstStart } from '../../../log-dirs/first_start_mark.ts';
 import { replaceMetadataDirectory } from '../../../log-dirs/metadata_replacement.ts';
 import type { StoragePorts } from '../../../log-dirs/storage_ports.ts';
 import { REJOINING_MARK_NAME } from '../../../log-dirs/unknown_broker.ts';
@@ -122,7 +122,7 @@ export function rejoinQuorum(ports: StoragePorts, config: NodeConfig, own: Survi
   const self = selfOf(config, own);
   const { endOffset, knownEpoch, quorum } = own.metadata;
   const isUnused = endOffset === 0 && knownEpoch === 0;
-  const unmarked = isUnused ? markFounder(ports.disk, own.dataDirectory, config, quorum, self) : null;
+  const unmarked = isUnused ? markFirstStart(ports, own.dataDirectory, config, quorum, self) : null;
   if (unmarked !== null) return unmarked.toString();
   return replaceMetadataDirectory(ports, own.dataDirectory, (directory) => {
     const problem = withLog(
