@@ -84,7 +84,7 @@ export class Credentials {
         this.#fitted.set(credential, keyed);
         return this.#scramLogin(user, found);
       }
-      reasons.add(typeof identity === 'string' ? 'the user does not exist' : WRONG);
+      reasons.add(typeof identity === 'string' ? identity : WRONG);
     }
     return { user, why: reasons.has(WRONG) ? WRONG : ([...reasons][0] ?? 'no listener offers PLAIN or SCRAM') };
   }

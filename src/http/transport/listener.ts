@@ -59,7 +59,7 @@ export async function listen(options: ListenerOptions): Promise<Listening> {
       makePausable(stream);
     };
     if (tls === null) serve(socket);
-    else refusePlainText(socket, connection, rareLog, () => secure(tls, socket, connection, serve, audit));
+    else refusePlainText(socket, connection, audit, () => secure(tls, socket, connection, serve, audit));
   });
   const address = host === '' ? '' : (listenAddressOf(await addressesOf(host)) ?? host);
   const bound = bindAtOnce(address, port, false);
@@ -157,7 +157,7 @@ function lastResponse(status: string, why: string): string {
 }
 
 /** Tells a client that has used http:// what to do. The first bytes of any other client stay unread for `otherwise`. */
-function refusePlainText(socket: Socket, connection: Connection, log: Log, otherwise: () => void): void {
+function refusePlainText(socket: Socket, connection: Connection, audit: AuditLog, otherwise: () => void): void {
   socket.once('readable', () => {
     const first = socket.read() as Buffer | null;
     if (first === null) return connection.close('tls');
@@ -166,7 +166,8 @@ function refusePlainText(socket: Socket, connection: Connection, log: Log, other
       socket.unshift(first);
       return otherwise();
     }
-    log.info('an HTTP client does not use TLS; give it a URL with https', { address: connection.address });
+    const why = 'the client does not use TLS; give it a URL with https';
+    audit.loginFailed(null, connection.address, HTTP_LISTENER, 'TLS', why);
     socket.write(lastResponse(BAD_REQUEST, 'this port needs TLS; use https:// instead of http://'));
     connection.close('tls');
   });
