@@ -2,7 +2,7 @@
 import type { VNode } from 'preact';
 
 import { portableMoment } from '../../../admin/moments.ts';
-import type { DeletedRecords, NewTopic, RecordDeletion } from '../../../admin/shapes/topics.ts';
+import type { CreatedTopic, DeletedRecords, NewTopic, RecordDeletion } from '../../../admin/shapes/topics.ts';
 import { SKIPS_AFTER_DELETION, SKIPS_IN_NEW_PARTITIONS } from '../../../admin/topic_words.ts';
 import { Change, requireAll } from '../../parts/change.tsx';
 import {
@@ -29,6 +29,14 @@ export function CreateTopic(): VNode {
     .split('\n')
     .map((line) => line.trim().replace(/\s*=\s*/, '='))
     .filter(Boolean);
+  const create = (dryRun: boolean): Promise<CreatedTopic> =>
+    send<CreatedTopic>('POST', '/topics', {
+      name,
+      partitions: numberIn(form.partitions),
+      replicationFactor: numberIn(form.replicas),
+      configs: Object.fromEntries(lines.map((line) => settingIn(line, lines))),
+      dryRun,
+    } satisfies NewTopic);
   return (
     <Change
       title="Create a topic"
@@ -42,14 +50,8 @@ export function CreateTopic(): VNode {
           config: lines,
         },
       }}
-      run={() =>
-        send('POST', '/topics', {
-          name,
-          partitions: numberIn(form.partitions),
-          replicationFactor: numberIn(form.replicas),
-          configs: Object.fromEntries(lines.map((line) => settingIn(line, lines))),
-        } satisfies NewTopic)
-      }
+      check={async () => (lines.length === 0 ? [] : (await create(true)).warnings)}
+      run={() => create(false)}
       done={`Created topic ${name}`}
       next={linkTo('topic', { name })}
     >
