@@ -91,7 +91,8 @@ export async function describeTransaction(cluster: ClusterClient, id: string): P
 export async function openTransaction(cluster: ClusterClient, id: string): Promise<Transaction> {
   const found = await describeTransaction(cluster, id);
   if (found.state !== 'Ongoing') {
-    throw new AdminError('conflict', `${id} has no transaction to abort: its state is ${found.state}`);
+    const advice = found.state.startsWith('Prepare') ? "; if it stays so, 'millrace cluster status' says why" : '';
+    throw new AdminError('conflict', `${id} has no transaction to abort: its state is ${found.state}${advice}`);
   }
   return found;
 }

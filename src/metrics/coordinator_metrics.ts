@@ -131,7 +131,7 @@ export const TRANSACTION_METRICS = {
   }),
   oldest: gauge(
     'millrace_transaction_oldest_open_seconds',
-    'The age of the oldest transaction that is not complete, or 0 if there is none. It holds up read_committed consumers.',
+    'The age of the oldest transaction that this coordinator has not completed, or 0. Only millrace transaction find-hanging finds those that no coordinator knows.',
   ),
   completed: counter('millrace_transactions_total', 'Transactions that were completed.', {
     name: 'outcome',

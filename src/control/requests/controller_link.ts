@@ -70,12 +70,12 @@ export type Gate<Body, Response> = (
 
 /**
  * The way to the active controller, which is this node or another one. A node answers the requests of a connection one
- * after the other. So there are separate connections for the requests of this node, and for the small, the large and the
+ * after the other. So there are separate connections for the registration and the reports of this node, and for the small, the large and the
  * suspect requests of clients: a heartbeat must not wait until a large topic is created. Reassignments can wait for
  * seconds on the controller, so each gets a connection that is not in use.
  */
 export class ControllerLink {
-  /** Connections for the requests of this node. */
+  /** Connections for the registration, the heartbeats and the reports of this node. */
   readonly #forNode: Peers;
   /** Connections for the requests of clients. */
   readonly #forClients: Peers;

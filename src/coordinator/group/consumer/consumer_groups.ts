@@ -115,7 +115,7 @@ export class ConsumerGroups {
    * Does all of a heartbeat that follows `members.admit`.
    *
    * @param member what the member is from now on. It is stored only if it differs from what the group has.
-   * @param hasNewUser whether the caller has already learned that the member's user has changed
+   * @param wasNewUser what `Expressions.heard` has returned, if the caller has asked it for this heartbeat
    */
   step(
     group: ConsumerGroup,
@@ -124,7 +124,7 @@ export class ConsumerGroups {
     reported: Reported,
     isJoining: boolean,
     client: Client,
-    hasNewUser = false,
+    wasNewUser = false,
   ): Rejection | null {
     const old = group.members.get(memberId);
     const { epoch } = group.metadata;
@@ -134,8 +134,8 @@ export class ConsumerGroups {
       this.#storeHash(group, group.metadata.epoch === epoch ? TOPICS_CHANGED : null) ??
       this.#checkLoadedTarget(group);
     if (failure !== null) return failure;
-    const isNewUser = this.#expressions.heard(group, memberId, client);
-    return this.members.advance(group, memberId, reported, isJoining, hasChanged || isNewUser || hasNewUser);
+    const isNewUser = this.#expressions.heard(group, memberId, client) || wasNewUser;
+    return this.members.advance(group, memberId, reported, isJoining, hasChanged || isNewUser);
   }
 
   /** Frees orphaned partitions, and has a new target computed if one is due. Moves no member. */
