@@ -3,7 +3,7 @@ import { ReceivedFrames } from '../../../client/received_frames.ts';
 import type { Kernels } from '../../../port/kernels.ts';
 import type { Socket, SocketEvents } from '../../../port/network.ts';
 import type { Clock, Timer } from '../../../port/clock.ts';
-import type { TlsSession } from '../../../port/tls.ts';
+import { TLS_FAILED, type TlsSession } from '../../../port/tls.ts';
 import { ApiKey } from '../../../protocol/api_keys.ts';
 import { codecOf } from '../../../protocol/codec.ts';
 import { ErrorCode } from '../../../protocol/errors.ts';
@@ -31,6 +31,7 @@ export interface JoiningConnectionOptions {
   readonly landing: Uint8Array;
   /** Returns who has completed a handshake, or null to refuse the client. Null on a listener without TLS. */
   readonly sessionOf: ((tls: TlsSession, address: string) => Session | null) | null;
+  readonly handshakeFailed: (address: string, why: string) => void;
   readonly sasl: SaslListener | null;
   /** Whether a failed login ends its connection without a response, after which a client tries another broker. */
   readonly hidesFailedLogins: boolean;
@@ -98,7 +99,9 @@ export class JoiningConnection implements SocketEvents {
     this.socket.end();
   }
 
-  closed(): void {
+  closed(code: string, reason?: string): void {
+    const { tls, remoteAddress } = this.socket;
+    if (code === TLS_FAILED && tls === null) this.#options.handshakeFailed(remoteAddress, reason!);
     this.#isClosed = true;
     this.#deadline?.cancel();
     this.#login?.close();

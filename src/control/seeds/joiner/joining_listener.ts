@@ -77,6 +77,7 @@ export class JoiningListener {
       ports,
       landing: new Uint8Array(REQUEST_BYTES_MAX),
       sessionOf: tls && ((handshake, address) => sessionOfCertificate(listener, handshake, address, this.#audit)),
+      handshakeFailed: (address, why) => this.#audit.loginFailed(null, address, name, 'TLS', why),
       sasl: sasl && new SaslListener(name, sasl, tools, this.#audit),
       // The users of the cluster are not known yet, and Java names its software only after its login.
       hidesFailedLogins: !listener.isController,

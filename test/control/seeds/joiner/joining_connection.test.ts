@@ -32,6 +32,7 @@ function connect(protocol: 'SSL' | 'SASL_SSL', ...frames: Uint8Array[]) {
     sessionOf: (_tls, address) => new Session('User:certified', address),
     sasl: protocol === 'SSL' ? null : bench.listener({ failureDelayMs: 0 }),
     hidesFailedLogins: false,
+    handshakeFailed() {},
     serve: ({ session }) => served.push(session.principal) > 0,
     closed() {},
   });

@@ -13,6 +13,7 @@ import { writeRequestHeader } from '../../../../src/protocol/headers.ts';
 import { saslHandshakeRequest } from '../../../../src/protocol/schema/17_sasl_handshake.ts';
 import { apiVersionsRequest } from '../../../../src/protocol/schema/18_api_versions.ts';
 import type { Encodable, Fields, Message } from '../../../../src/protocol/schema_language.ts';
+import { TLS_FAILED } from '../../../../src/port/tls.ts';
 import { simKernels } from '../../../simulation/ports/sim_kernels.ts';
 
 /** A connection of a stranger. */
@@ -24,6 +25,7 @@ class Stranger {
 
   constructor(listener: ListenerEvents) {
     const socket: Partial<Socket> = {
+      tls: null,
       start: (events) => (this.#events = events),
       write: () => (this.answers++, this.isReading),
       end: () => (this.isClosed = true),
@@ -47,19 +49,27 @@ class Stranger {
     this.#events!.received(bytes.length);
   }
 
+  failHandshake(): void {
+    this.#events!.closed(TLS_FAILED, 'an unknown authority');
+  }
+
   read(): void {
     this.#events!.written();
   }
 }
 
-function listening(isController = true, sasl: ListenerSasl | null = null): ListenerEvents {
+function listening(
+  isController = true,
+  sasl: ListenerSasl | null = null,
+  warn: Log['warn'] = () => {},
+): ListenerEvents {
   const listeners: ListenerEvents[] = [];
   const network: Partial<Network> = {
     listen: (_, events) => (listeners.push(events), { close: () => {}, configure: () => null }),
     sharesPorts: true,
   };
   const clock: Partial<Clock> = { monotonicMs: () => 0, wallMs: () => 0, schedule: () => ({ cancel() {} }) };
-  const log: Partial<Log> = { warn: () => {} };
+  const log: Partial<Log> = { warn };
   const nothing = (): never => assert.fail('not asked');
   const options = { probed: nothing, described: nothing, listening: () => {}, failed: () => {} };
   new JoiningListener({
@@ -81,6 +91,12 @@ test('who asks on without reading the responses is disconnected', () => {
   assert.deepEqual([stranger.answers, stranger.isClosed], [3, false]);
   stranger.ask();
   assert.deepEqual([stranger.answers, stranger.isClosed], [3, true]);
+});
+
+test('a failed TLS handshake is audited', () => {
+  const reasons: unknown[] = [];
+  new Stranger(listening(true, null, (_, fields) => reasons.push(fields?.why))).failHandshake();
+  assert.deepEqual(reasons, ['an unknown authority']);
 });
 
 test('idle connections do not keep other nodes away', () => {
