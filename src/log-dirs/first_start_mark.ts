@@ -71,7 +71,7 @@ export class FirstStartMark {
     return null;
   }
 
-  /** Calls `proceed` when no loss of power can bring the mark back. Only then may the node register. */
+  /** Calls `proceed` after the removal of the mark was synced. A mark that came back after the registration would refuse this disk. */
   whenRemoved(proceed: () => void): void {
     if (this.#waiting === null) proceed();
     else this.#waiting.push(proceed);

@@ -62,7 +62,7 @@ export function writeCleanShutdown(
   return error === null ? null : LogFailure.ofDisk(error);
 }
 
-/** Returns an error if the file cannot be created. Only backups need it, so it is not synced. */
+/** Returns an error if the file cannot be created. It is only a hint, so it is not synced. */
 export function markRunning(disk: Disk, logDirectoryPath: string): DiskError | null {
   const file = disk.open(`${logDirectoryPath}/${runningName}`, 'write');
   if (file instanceof DiskError) return file;

@@ -46,7 +46,7 @@ export function addFindHanging(noun: Command, context: CommandContext): void {
     )
     .option('-t, --topic <topic>', 'search only this topic', single(String))
     .option('-p, --partition <numbers>', 'search only these partitions of the topic', numberList)
-    .option('--older-than <duration>', 'leave out producers that have written within this time', duration);
+    .option('--older-than <duration>', 'leave out producers whose last timestamp is younger', duration);
   addClientOptions(verb).action(
     (options: ParsedClientOptions & { topic?: string; partition?: number[]; olderThan?: number }) =>
       withCluster(options, context, async (cluster) => {

@@ -66,7 +66,7 @@ export class Expressions {
     if (pattern === NO_COMPILER) return BUSY;
     return rejection(
       ErrorCode.INVALID_REGULAR_EXPRESSION,
-      `Subscribe with a simple RE2 expression. This one fails: ${pattern}`,
+      `Give a new consumer a simple RE2 expression. This one fails: ${pattern}`,
     );
   }
 

@@ -55,7 +55,8 @@ export function verdictOf(symptoms: Symptoms): Pick<Summary, 'verdict' | 'reason
   // The fields of a stall are left out, because they name topics.
   for (const [message, stalls] of Map.groupBy(symptoms.stalls, (stall) => stall.message)) {
     const nodes = [...new Set(stalls.map(({ nodeId }) => nodeId))];
-    add('degraded', 'brokers', `${nodes.length === 1 ? 'node' : 'nodes'} ${nodes.join(', ')}: ${message}`);
+    const more = stalls.some(({ fields }) => fields.length > 0) ? "; 'millrace cluster status' has the details" : '';
+    add('degraded', 'brokers', `${nodes.length === 1 ? 'node' : 'nodes'} ${nodes.join(', ')}: ${message}${more}`);
   }
   return { verdict: reasons[0]?.level ?? (symptoms.isComplete ? 'well' : 'unknown'), reasons };
 }
