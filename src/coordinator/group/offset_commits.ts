@@ -1,3 +1,4 @@
+import { youngMap } from '../../base/short_lived.ts';
 import { OFFSETS_TOPIC } from '../../metadata/topic_image.ts';
 import type { TransactionVerifier } from '../../partition/transaction_verifier.ts';
 import type { Clock } from '../../port/clock.ts';
@@ -62,6 +63,11 @@ interface Partitions {
 /** OffsetCommit and TxnOffsetCommit. */
 export class OffsetCommits {
   readonly #options: OffsetCommitsOptions;
+  /**
+   * The request of each transactional id that waits for its verification. Answers come in any order, so a later request
+   * takes its place. Otherwise the offsets that a client has given up on could overwrite its newer ones.
+   */
+  #verifying = new Map<string, TxnOffsetCommitRequest>();
   #isStopped = false;
 
   constructor(options: OffsetCommitsOptions) {
@@ -106,9 +112,13 @@ export class OffsetCommits {
     const addsPartitions = apiVersion >= TRANSACTIONAL.addsPartitionFrom;
     const guard = records.beginVerification(producerId, producerEpoch, addsPartitions);
     if (guard < 0) return answerWith(-guard as ErrorCode);
+    this.#verifying.delete(transactionalId);
     if (guard === 0) return this.#writeInTransaction(request, client, partitions, guard, answerWith);
     const topics = [{ name: OFFSETS_TOPIC, partitions: [partition] }];
+    this.#verifying = youngMap(this.#verifying).set(transactionalId, request);
     verifier.verify({ transactionalId, producerId, producerEpoch, addsPartitions, topics }, (errorOf) => {
+      if (this.#verifying.get(transactionalId) !== request) return answerWith(ErrorCode.NETWORK_EXCEPTION);
+      this.#verifying.delete(transactionalId);
       const errorCode = this.#isStopped ? ErrorCode.NOT_COORDINATOR : errorOf(OFFSETS_TOPIC, partition);
       if (errorCode !== ErrorCode.NONE) return answerWith(errorCode);
       // A topic may have been deleted meanwhile.

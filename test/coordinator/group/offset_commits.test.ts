@@ -83,6 +83,18 @@ test('a failed verification writes nothing, and gives each version an error that
   deepEqual(groups.restarted().commitInTransaction({ 0: 1 }, {}, 1).read(), [UNAVAILABLE]);
 });
 
+test('offsets whose verification ends late do not overwrite those that their producer has sent since', () => {
+  const groups = new GroupMachine();
+  groups.verdict = null;
+  const givenUp = groups.commitInTransaction({ 0: 20 });
+  const later = groups.commitInTransaction({ 0: 5 });
+  groups.verifications[1]!.answer(NONE);
+  groups.verifications[0]!.answer(NONE);
+  groups.writeMarker(5, true);
+  deepEqual([givenUp.read(), later.read()], [[ErrorCode.COORDINATOR_LOAD_IN_PROGRESS], [NONE]]);
+  deepEqual(groups.fetched(), { [`${TOPIC}-0`]: 5 });
+});
+
 const duringVerification: readonly [string, (groups: GroupMachine, memberId: string) => unknown, ErrorCode][] = [
   ['the transaction is aborted', (groups) => groups.writeMarker(5, false), ErrorCode.INVALID_TXN_STATE],
   ['the member leaves', (groups, memberId) => groups.leave(memberId), ErrorCode.UNKNOWN_MEMBER_ID],
