@@ -21,8 +21,10 @@ RUN apt-get update \
   && rm -rf /var/lib/apt/lists/*
 COPY --from=build /build/package /opt/millrace
 COPY --chmod=755 deploy/container/millrace-entrypoint /usr/local/bin/
-# Compose files for Kafka's image call /etc/kafka/docker/run. Group 0 may write, because OpenShift chooses the user.
-RUN mkdir -p /etc/kafka/docker /etc/kafka/secrets /mnt/shared/config /var/lib/kafka/data \
+# Group 0 may write, because OpenShift chooses the user. Compose files for Kafka's image call /etc/kafka/docker/run.
+# They often do so through sh, which as dash would drop the variables with a hyphen or a dot in their name.
+RUN ln -sf bash /bin/sh \
+  && mkdir -p /etc/kafka/docker /etc/kafka/secrets /mnt/shared/config /var/lib/kafka/data \
   && ln -s /opt/millrace/dist/launch.cjs /usr/local/bin/millrace \
   && ln -s /usr/local/bin/millrace-entrypoint /etc/kafka/docker/run \
   && chown -R 1000:0 /var/lib/kafka \

@@ -116,7 +116,11 @@ test('variables add to a mounted file and override it, also for other commands',
   ];
   const jaas =
     'org.apache.kafka.common.security.plain.PlainLoginModule required \\\n  username="a" password="b" \\\n  user_a="b";\n';
-  const environment = { KAFKA_NUM_PARTITIONS: 5, KAFKA_LISTENER_NAME_LOGIN_PLAIN_SASL_JAAS_CONFIG: jaas };
+  const environment = {
+    KAFKA_NUM_PARTITIONS: 5,
+    'KAFKA_log.retention.hours': -1,
+    KAFKA_LISTENER_NAME_LOGIN_PLAIN_SASL_JAAS_CONFIG: jaas,
+  };
   const files = { '/mnt/shared/config/server.properties': file.join('\n') };
   await using containers = await Containers.create({ single: { environment, files } });
   await containers.up();
@@ -126,6 +130,7 @@ test('variables add to a mounted file and override it, also for other commands',
   await rejects(writeWith('wrong'), /authentication failed/i);
   const shown = await containers.succeed('single', ['KAFKA_BROKER_RACK=a b', 'millrace', 'config', 'show', '--origin']);
   match(shown, /^broker\.rack=a b$/m);
+  match(shown, /^log\.retention\.hours=-1$/m);
   match(shown, /^# KAFKA_NUM_PARTITIONS\nnum\.partitions=5$/m);
   match(shown, /^# derived from .*server\.properties:2\nlisteners=LOGIN:\/\/:\d+$/m);
 });

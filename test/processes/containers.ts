@@ -98,7 +98,7 @@ export class Containers implements AsyncDisposable {
   }
 
   async #prepare(): Promise<void> {
-    const launcher = `#!/bin/sh\nexec ${shellWords([process.execPath, currentLauncher()])} "$@"\n`;
+    const launcher = `#!/bin/bash\nexec ${shellWords([process.execPath, currentLauncher()])} "$@"\n`;
     writeFileSync(join(this.#directory, 'millrace'), launcher, { mode: 0o755 });
     for (const [, , port] of JSON.stringify([ofImage, this.#services]).matchAll(ADDRESS)) {
       if (!this.#ports.has(port!)) this.#ports.set(port!, await freePort());

@@ -55,7 +55,7 @@ export class LocalPods implements AsyncDisposable {
     };
     const bin = join(plane.directory, 'bin');
     mkdirSync(bin);
-    writeFileSync(join(bin, 'millrace'), `#!/bin/sh\nexec node '${currentLauncher()}' "$@"\n`, { mode: 0o755 });
+    writeFileSync(join(bin, 'millrace'), `#!/bin/bash\nexec node '${currentLauncher()}' "$@"\n`, { mode: 0o755 });
     this.#publishNames();
     this.#tasks.push(this.#watch().catch(this.#fail));
   }

@@ -66,7 +66,7 @@ spec:
           {{- include "millrace.container" $root | nindent 10 }}
           resources: {{ toJson $root.Values.hooks.resources }}
           command:
-            - sh
+            - bash
             - -ec
             - |
               as_client() {

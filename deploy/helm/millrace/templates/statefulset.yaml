@@ -70,7 +70,7 @@ spec:
           {{- include "millrace.container" . | nindent 10 }}
           resources: {{ toJson .Values.resources }}
           command:
-            - sh
+            - bash
             - -ec
             - |
               ordinal=${POD_NAME##*-}
