@@ -37,7 +37,7 @@ export interface RequestOrigin {
   fetchCursor?: number;
   /** The slot of the partition in front of that index. It shows whether the client has kept its order. */
   slotBeforeCursor?: number;
-  /** Ignores what arrives from now on, and ends the connection after the requests that have arrived. */
+  /** Ignores what arrives from now on, and ends the connection after the requests that have arrived, unless they take long. */
   cut?(why: string): void;
   readonly isCut?: boolean;
   /** Notes that records with acks=0 were rejected. Only the end of the connection tells their client, so that must come soon. */

@@ -79,6 +79,8 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
   hasProduced = false;
   /** True if the last request was a Produce with acks=0. Such a client may never read, so it notices only a failed write. */
   mayOnlyWrite = false;
+  /** True if any request was such a Produce. */
+  hasSentWithoutAcks = false;
   /** When records with acks=0 were first rejected, or Infinity. */
   rejectedMs = Infinity;
   /** True once `LateRequests` has seen a change of this connection. */
@@ -257,6 +259,7 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
     this.begun--;
     const lacksAcks = request.silent && request.apiKey === ApiKey.Produce;
     if (lacksAcks || !request.closes) this.mayOnlyWrite = lacksAcks;
+    if (lacksAcks) this.hasSentWithoutAcks = true;
     this.#responseBytes -= request.responseBytes;
     return request;
   }

@@ -171,7 +171,7 @@ export class Connections {
     if (connection.login !== null) this.#logins.recount(connection);
     this.limitQueue(connection);
     if (connection.frames.size > 0) this.run(connection);
-    if (this.arena.budgetBytes - this.arena.usedBytes < ARENA_RESERVE_BYTES) this.#stopReading();
+    if (this.arena.budgetBytes - this.arena.usedBytes < ARENA_RESERVE_BYTES) this.#pauseForArena();
     if (this.admission.needsTicks) this.#host.wake();
     this.#bytesSinceTurn += length;
     if (this.#bytesSinceTurn >= RECEIVED_BYTES_A_TURN && this.#runnable.length > 0) this.#host.crowded();
@@ -455,7 +455,7 @@ export class Connections {
     if (connection.closesWhenSent && connection.isQuiet) this.finish(connection);
   }
 
-  #stopReading(): void {
+  #pauseForArena(): void {
     if (this.#arenaIsShort) return;
     this.#arenaIsShort = true;
     for (const connection of this.#open.values()) {
@@ -497,13 +497,16 @@ export class Connections {
       const idleMs = readUntilMs - connection.lastActivityMs;
       if (connection.isSevered && nowMs - connection.finishedMs >= FINISH_MS_MAX) {
         this.drop(connection, 'its client has gone, and its records with acks=0 have waited too long');
+      } else if (!connection.isSevered && nowMs - connection.rejectedMs >= UNNOTICED_MS_MAX) {
+        // The client goes on losing records, however long the orderly end takes.
+        connection.socket.destroy();
       } else if (!connection.isOpen) {
         // The client has got all responses, or at least the kernel has them. It does not close its side.
-        const isDone = (idleMs >= SILENCE_MS_MAX || connection.mayOnlyWrite) && !connection.socket.holdsWrittenBytes;
+        const mayLoseRecords =
+          connection.mayOnlyWrite ||
+          (connection.hasSentWithoutAcks && nowMs - connection.finishedMs >= UNNOTICED_MS_MAX);
+        const isDone = (idleMs >= SILENCE_MS_MAX || mayLoseRecords) && !connection.socket.holdsWrittenBytes;
         if (isDone || nowMs - connection.finishedMs >= FINISH_MS_MAX) this.close(connection);
-      } else if (!connection.isSevered && nowMs - connection.rejectedMs >= REJECTED_MS_MAX) {
-        // An earlier request holds up the end, while the client goes on losing records. `sever` keeps those that are queued.
-        connection.socket.destroy();
       } else if (connection.isBlocked) {
         if (connection.stalledMs(nowMs) >= STALL_MS_MIN) stalled.push(connection);
       } else if (connection.isPausedFor(PAUSED_FOR_THROTTLE)) {
@@ -587,5 +590,5 @@ const STALL_MS_MIN = 10_000;
 const SILENCE_MS_MAX = 1000;
 /** After this side was closed, the connection is closed at this time even if the client continues to send. So is a severed one. */
 const FINISH_MS_MAX = 30_000;
-/** How long a connection may stay open after its records with acks=0 were rejected. */
-const REJECTED_MS_MAX = 1000;
+/** How long a client with acks=0 may go on sending records that are rejected or discarded. `IDLE_SCAN_MS` comes on top. */
+const UNNOTICED_MS_MAX = 1000;

@@ -89,7 +89,7 @@ test('after rejected records with acks=0, a connection is served while an earlie
   answerNext(stuck, 0, 7);
 });
 
-test('a client that has had a response since its records with acks=0 gets an orderly end', () => {
+test('a client that has had a response since its records with acks=0 gets an orderly end, but a short one', () => {
   const shard = new SmallShard();
   const socket = shard.connect();
   socket.deliver(produceFrame(1, [HERE], 0));
@@ -99,6 +99,13 @@ test('a client that has had a response since its records with acks=0 gets an ord
   shard.settle();
   shard.connections.stopReading();
   assert.deepEqual([socket.hasEnded, socket.isDestroyed], [true, false]);
+  for (let step = 0; step < 4; step++) {
+    socket.deliver(produceFrame(3, [HERE], 0));
+    shard.nowMs += SECOND / 2;
+    shard.settle();
+    if (socket.isDestroyed) return;
+  }
+  assert.fail('its further records are discarded for two seconds');
 });
 
 test('a client that never stops sending is closed after half a minute', () => {
