@@ -17,7 +17,7 @@ import type { StoragePorts } from './storage_ports.ts';
 /**
  * Leaves the mark if the format has named this directory as a voter. Call it only for a metadata log that was never used. Blocks.
  *
- * The mark lists the other first voters. It is beside the log, so it outlasts `millrace quorum rejoin`.
+ * The mark lists the other first voters, so it is empty after `--standalone`. It is beside the log, so it outlasts `millrace quorum rejoin`.
  */
 export function markFirstStart(
   { disk, kernels }: Pick<StoragePorts, 'disk' | 'kernels'>,

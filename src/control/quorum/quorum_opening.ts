@@ -56,7 +56,7 @@ export function openMetadataLog(ports: ControlPorts, config: NodeConfig, directo
   if (wouldFound && logs.some((path) => hasCommitted(ports.disk, path))) {
     return withRemedy(`the log in ${directory} is empty, but it had committed records`, config);
   }
-  const isUnused = election === null && files.endOffset === 0;
+  const isUnused = election === null && files.endOffset === 0 && !hasCommitted(ports.disk, directory);
   const unmarked = isUnused ? markFirstStart(ports, metadata.path, config, files, self) : null;
   if (unmarked !== null) return unmarked.toString();
   const forgotten = findForgottenControllers(ports, config, files);

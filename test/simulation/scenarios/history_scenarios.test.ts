@@ -97,7 +97,7 @@ test('I1, I13: brokers keep their files when the only controller returns empty, 
   assertNothingLost(scenario);
 });
 
-test('a founder whose disk was formatted again does not start, also as a mere controller or after a rejoin', () => {
+test('a first voter whose disk was formatted again does not start, also as a mere controller or after a rejoin', () => {
   for (const variant of ['broker', 'controller', 'rejoined']) {
     const scenario = forkable({ namesVoters: true });
     const { nodes, world } = scenario;

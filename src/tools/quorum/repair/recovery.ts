@@ -120,8 +120,8 @@ export function refuseRejoining({ disk }: StoragePorts, { quorum }: NodeConfig, 
 /** Gives the node empty logs for both quorums, which it then fetches from their leaders. Blocks. */
 export function rejoinQuorum(ports: StoragePorts, config: NodeConfig, own: Survivor): Outcome {
   const self = selfOf(config, own);
-  const { endOffset, knownEpoch, quorum } = own.metadata;
-  const isUnused = endOffset === 0 && knownEpoch === 0;
+  const { endOffset, syncedOffset, knownEpoch, quorum } = own.metadata;
+  const isUnused = endOffset === 0 && syncedOffset === 0 && knownEpoch === 0;
   const unmarked = isUnused ? markFirstStart(ports, own.dataDirectory, config, quorum, self) : null;
   if (unmarked !== null) return unmarked.toString();
   return replaceMetadataDirectory(ports, own.dataDirectory, (directory) => {
