@@ -282,6 +282,11 @@ test('a second start file gets a warning, because only one is read', async () =>
   match((await run(['topic', 'create', 't', '-c', 'a=1', '-c', 'b=2', '-b', ''])).complained, /^error: /);
 });
 
+test('a credential without its option is refused, and not printed', async () => {
+  const { complained } = await run(['format', '-c', 'a', 'SCRAM-SHA-512=[name=c,password=hidden]']);
+  deepEqual([complained.includes('its own --add-scram'), complained.includes('hidden')], [true, false]);
+});
+
 test('an option that is appended after -- gets a warning, but the first name there does not', async () => {
   const complaintOf = async (line: string) =>
     (await run([...line.split(' ').slice(0, 2), '-b', '', ...line.split(' ').slice(2)])).complained;
