@@ -12,7 +12,7 @@ const ADVICE: Readonly<Partial<Record<string, string>>> = {
   denied: 'Ask an administrator for an ACL that allows this and reload the page, or log in as another user.',
   'not-found': 'It may have been deleted. Check the name, or choose from the list.',
   disconnected:
-    'Check that it runs, or open the console of another node. This page keeps trying. If a proxy asks for a login, reload the page.',
+    'Check that it runs, or open the console of another node. This page keeps trying. If the node has a new certificate, or a proxy asks for a login, reload the page.',
   unavailable: 'The overview shows which nodes are down. This page keeps trying.',
 };
 

@@ -88,4 +88,4 @@ const WATCH_MS = 180_000;
 const STALL = 'clock';
 const SHUT_OUT =
   'the clock of this node has jumped, and since then its connections to the controllers cannot be secured; compare the ' +
-  'clocks of the nodes, and if this one is wrong, correct it or stop this node';
+  'clocks of the nodes, and if this one is wrong, correct it, or stop this node if the other voters are a majority';

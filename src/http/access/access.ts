@@ -24,7 +24,7 @@ export class Access {
     const isSecured = this.isSecured();
     // A scrape can last until the node has names to show.
     if (isSecured !== true) return isSecured === null ? NOT_KNOWN : null;
-    if (!hasCredentials(caller)) return noLogin('log in, or set millrace.http.public.names.enable=true');
+    if (!hasCredentials(caller)) return noLogin('log in (curl --user), or set millrace.http.public.names.enable=true');
     return this.#logIn(caller);
   }
 

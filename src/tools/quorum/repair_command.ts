@@ -112,7 +112,7 @@ async function findLeader(
   if (servers.length === 0) return null;
   const status = await askVoters(servers);
   if (status.uncertain !== undefined) {
-    return `the voter at ${visibleText(status.uncertain)} runs, and this command cannot ask it whether the cluster has a leader; stop all nodes first`;
+    return `the voter at ${visibleText(status.uncertain)} runs, and this command cannot ask it whether the cluster has a leader; stop all nodes first, or block that address if the node is not yours`;
   }
   // A leader may hide its cluster id, because that question needs more rights.
   if ((status.clusterId ?? clusterId) !== clusterId || typeof status.leaderId !== 'number') return null;

@@ -225,7 +225,12 @@ export class StreamsGroups {
     // Only the topics that the member has sent are authorized so far, but responses name those of the group.
     const maySee =
       identity === null || [...topology.requiredTopics].every((name) => cluster.mayDescribe(identity, name));
-    return maySee ? null : rejection(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+    return maySee
+      ? null
+      : rejection(
+          ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+          "A member with an older topology needs Describe on the topics of the group's.",
+        );
   }
 
   #refuseTopology(groupId: string, client: Client, refusal: Rejection): Rejection {
