@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '../../../src/protocol/errors.ts';
+import type { Connection } from '../../../src/shard/network/connection.ts';
 import { TLS_FAILED } from '../../../src/port/tls.ts';
 import { apiVersionsRequest } from '../../../src/protocol/schema/18_api_versions.ts';
 import { FetchMachine } from '../../api/fetch/fetch_machine.ts';
@@ -87,6 +88,26 @@ test('after rejected records with acks=0, a connection is served while an earlie
   assert.ok(socket.isDestroyed);
   assert.deepEqual(shard.rejections, ['records with acks=0 that were rejected with NOT_LEADER_OR_FOLLOWER']);
   answerNext(stuck, 0, 7);
+});
+
+test('a connection that was cut stays as long as its queue drains', () => {
+  const shard = new SmallShard();
+  const socket = shard.connect();
+  for (const id of [1, 3]) {
+    socket.deliver(produceFrame(id, [HERE], 0));
+    socket.deliver(apiVersions(id + 1));
+  }
+  shard.settle();
+  (socket.events as Connection).cut('a test');
+  const isOpenAfter = (ms: number): boolean => {
+    shard.nowMs += ms;
+    shard.settle();
+    return !socket.isDestroyed;
+  };
+  (socket.events as Connection).rejectedWithoutAcks(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  isOpenAfter(900);
+  answerNext(shard.appendsHere, 0, 7);
+  assert.deepEqual([isOpenAfter(0), isOpenAfter(900), isOpenAfter(2 * SECOND)], [true, true, false]);
 });
 
 test('a client that has had a response since its records with acks=0 gets an orderly end, but a short one', () => {
