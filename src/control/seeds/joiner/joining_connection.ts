@@ -66,7 +66,11 @@ export class JoiningConnection implements SocketEvents {
     this.#frames = new ReceivedFrames(landing, landing.length, (bytes) => new Uint8Array(bytes));
     this.#session = new Session(ANONYMOUS, socket.remoteAddress);
     if (sessionOf !== null || sasl !== null) {
-      this.#deadline = ports.clock.schedule(LOGIN_MS_MAX, () => socket.destroy());
+      this.#deadline = ports.clock.schedule(LOGIN_MS_MAX, () => {
+        const why = `the handshake has taken more than ${LOGIN_MS_MAX / 1000} seconds`;
+        if (sessionOf !== null && socket.tls === null) options.handshakeFailed(socket.remoteAddress, why);
+        socket.destroy();
+      });
     }
     if (sasl === null) return;
     this.#login = new ServerLogin(sasl, socket, {
