@@ -64,7 +64,7 @@ interface Partitions {
 export class OffsetCommits {
   readonly #options: OffsetCommitsOptions;
   /**
-   * The request of each transactional id that waits for its verification. Answers come in any order, so a later request
+   * The request of each transactional id and epoch that waits for its verification. Answers come in any order, so a later request
    * takes its place. Otherwise the offsets that a client has given up on could overwrite its newer ones.
    */
   #verifying = new Map<string, TxnOffsetCommitRequest>();
@@ -112,13 +112,15 @@ export class OffsetCommits {
     const addsPartitions = apiVersion >= TRANSACTIONAL.addsPartitionFrom;
     const guard = records.beginVerification(producerId, producerEpoch, addsPartitions);
     if (guard < 0) return answerWith(-guard as ErrorCode);
-    this.#verifying.delete(transactionalId);
+    const producer = `${producerEpoch} ${transactionalId}`;
+    // This cancels an earlier request that still waits. A guard of 0 means that the transaction is open here.
+    this.#verifying.delete(producer);
     if (guard === 0) return this.#writeInTransaction(request, client, partitions, guard, answerWith);
     const topics = [{ name: OFFSETS_TOPIC, partitions: [partition] }];
-    this.#verifying = youngMap(this.#verifying).set(transactionalId, request);
+    this.#verifying = youngMap(this.#verifying).set(producer, request);
     verifier.verify({ transactionalId, producerId, producerEpoch, addsPartitions, topics }, (errorOf) => {
-      if (this.#verifying.get(transactionalId) !== request) return answerWith(ErrorCode.NETWORK_EXCEPTION);
-      this.#verifying.delete(transactionalId);
+      if (this.#verifying.get(producer) !== request) return answerWith(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
+      this.#verifying.delete(producer);
       const errorCode = this.#isStopped ? ErrorCode.NOT_COORDINATOR : errorOf(OFFSETS_TOPIC, partition);
       if (errorCode !== ErrorCode.NONE) return answerWith(errorCode);
       // A topic may have been deleted meanwhile.
@@ -165,7 +167,7 @@ export class OffsetCommits {
     return { topics, codes };
   }
 
-  /** Sets the errors of the partitions that get no record. If none gets one, returns the error of the request, or NONE. */
+  /** Returns the records, and sets the errors of the partitions that get none. If none gets one, returns the error of the request, or NONE. */
   #recordsOf(
     request: CommitRequest,
     client: Client,

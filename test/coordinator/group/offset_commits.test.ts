@@ -95,6 +95,15 @@ test('offsets whose verification ends late do not overwrite those that their pro
   deepEqual(groups.fetched(), { [`${TOPIC}-0`]: 5 });
 });
 
+test('a fenced producer does not cancel the offsets of its successor', () => {
+  const groups = new GroupMachine();
+  groups.verdict = null;
+  const successor = groups.commitInTransaction({ 0: 5 }, { producerEpoch: 1 });
+  groups.commitInTransaction({ 0: 20 });
+  groups.verifications[0]!.answer(NONE);
+  deepEqual(successor.read(), [NONE]);
+});
+
 const duringVerification: readonly [string, (groups: GroupMachine, memberId: string) => unknown, ErrorCode][] = [
   ['the transaction is aborted', (groups) => groups.writeMarker(5, false), ErrorCode.INVALID_TXN_STATE],
   ['the member leaves', (groups, memberId) => groups.leave(memberId), ErrorCode.UNKNOWN_MEMBER_ID],
