@@ -24,12 +24,13 @@ function checkStartFiles(command: Command, report: Report): void {
     .hook('preSubcommand', (_, subcommand) => checkStartFiles(subcommand, report))
     .hook('preAction', (_, acting) => {
       if (acting !== command || !command.options.some(({ flags }) => flags.endsWith('--config <file>'))) return;
-      // The warning below would print the password.
-      const hasCredential = command.args.some((word) => /^SCRAM-SHA-\d+=/.test(word));
+      const hasCredential = command.args.some((word) => /^\W*SCRAM-SHA-\d+\s*=/.test(word));
       if (hasCredential) report(command, 'give each user its own --add-scram', false);
       for (const file of command.args) files.add(file);
       if (files.size < 2) return;
-      report(command, `only one of the files ${[...files].join(', ')} is read; put all configs into one file`, true);
+      // A word that has lost its option can contain a password.
+      const names = [...files].map((file) => file.replace(/=.*/s, '=...'));
+      report(command, `only one of the files ${names.join(', ')} is read; put all configs into one file`, true);
     });
 }
 

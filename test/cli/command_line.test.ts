@@ -285,6 +285,8 @@ test('a second start file gets a warning, because only one is read', async () =>
 test('a credential without its option is refused, and not printed', async () => {
   const { complained } = await run(['format', '-c', 'a', 'SCRAM-SHA-512=[name=c,password=hidden]']);
   deepEqual([complained.includes('its own --add-scram'), complained.includes('hidden')], [true, false]);
+  const shown = await run(['config', 'show', '-c', 'a', 'ssl.key.password=hidden']);
+  match(shown.complained, /files a, ssl\.key\.password=\.\.\. is read/);
 });
 
 test('an option that is appended after -- gets a warning, but the first name there does not', async () => {
