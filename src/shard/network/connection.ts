@@ -81,7 +81,7 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
   mayOnlyWrite = false;
   /** True if any request was such a Produce. */
   hasSentWithoutAcks = false;
-  /** When records with acks=0 were first rejected, or Infinity. After `cut`, when the last queued request began. */
+  /** When records with acks=0 were first rejected, or Infinity. After `cut`, when the most recent request began. */
   rejectedMs = Infinity;
   /** True once `LateRequests` has seen a change of this connection. */
   hasSentChange = false;
@@ -218,7 +218,7 @@ export class Connection implements SocketEvents, FrameSink, RequestOrigin {
     else this.#newest.next = request;
     this.#newest = request;
     this.headSinceMs = request.arrivalMs;
-    // A queue that drains may finish, or the records of the client's next connection would overtake it.
+    // Let a queue finish as long as it drains, or the records of the client's next connection would overtake it.
     if (this.isDraining && this.rejectedMs !== Infinity) this.rejectedMs = request.arrivalMs;
     this.begun++;
     this.#unanswered++;

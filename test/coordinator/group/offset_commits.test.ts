@@ -101,6 +101,7 @@ test('a fenced producer does not cancel the offsets of its successor', () => {
   const successor = groups.commitInTransaction({ 0: 5 }, { producerEpoch: 1 });
   groups.commitInTransaction({ 0: 20 });
   groups.verifications[0]!.answer(NONE);
+  groups.turn();
   deepEqual(successor.read(), [NONE]);
 });
 

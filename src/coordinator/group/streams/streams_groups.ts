@@ -229,7 +229,7 @@ export class StreamsGroups {
       ? null
       : rejection(
           ErrorCode.TOPIC_AUTHORIZATION_FAILED,
-          "A member with an older topology needs Describe on the topics of the group's.",
+          "A member with an older topology needs Describe on the topics of the group's topology.",
         );
   }
 
