@@ -34,9 +34,13 @@ export function mountedFileOf(root: string | null, files: Files): string | null 
 
 /**
  * Refuses a file in place of the defaults of Kafka's image. Kafka reads it only if no variable sets a key, so both using and
- * ignoring it could change the logins or the retention.
+ * ignoring it could change the logins or the retention. The same holds for the file that commands give to Kafka's own script.
  */
 export function checkDefaultFile(root: string, files: Files, findings: Findings): void {
+  const ofScript = `${root}/etc/kafka/server.properties`;
+  if (exists(ofScript, files)) {
+    findings.errors.push(`this image does not read ${ofScript} by itself; name it with --config, or remove it`);
+  }
   const path = `${root}/etc/kafka/docker/server.properties`;
   if (!exists(path, files)) return;
   findings.errors.push(

@@ -118,6 +118,12 @@ test("a file over the defaults of Kafka's image stops a node that has no start f
   deepEqual(inImage({}, files).errors, []);
 });
 
+test("a file for Kafka's start script stops a node that has no start file", () => {
+  const files = { '/etc/kafka/server.properties': 'log.retention.ms=-1' };
+  match(inImage({}, files, { file: null }).errors.join(), /name it with --config/);
+  deepEqual(inImage({}, files).errors, []);
+});
+
 test("Kafka's variables are read like lines of a file", () => {
   const rackOf = (text: string) => inImage({ KAFKA_BROKER_RACK: text }).node!.rack;
   equal(rackOf('one \\\n   two\n'), 'one two');
