@@ -34,7 +34,7 @@ export function mountedFileOf(root: string | null, files: Files): string | null 
 
 /**
  * Refuses a file in place of the defaults of Kafka's image. Kafka reads it only if no variable sets a key, so both using and
- * ignoring it could change the logins or the retention. The same holds for the file that commands give to Kafka's own script.
+ * ignoring it could change the logins or the retention. Also refuses the usual file of `kafka-server-start.sh`.
  */
 export function checkDefaultFile(root: string, files: Files, findings: Findings): void {
   const ofScript = `${root}/etc/kafka/server.properties`;

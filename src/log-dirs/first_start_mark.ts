@@ -90,7 +90,7 @@ export class FirstStartMark {
     const hasVote = isAmong(voters, { id: nodeId, directoryId: metadata.id });
     // An only voter with old metadata was restored from a backup.
     if (hasVote && voters.length === 1) return false;
-    // With `--standalone`, the only first voter gets a new id. It can have got an old one only if the cluster knows that.
+    // `--standalone` gives a new id. So a node that was the only first voter is suspect only if the cluster knows its directory.
     const mayBeOld = hadOthers || hasVote || broker?.logDirectories.includes(metadata.id) === true;
     return mayBeOld && (broker !== undefined || controllers.has(nodeId));
   }

@@ -57,8 +57,8 @@ export function openMetadataLog(ports: ControlPorts, config: NodeConfig, directo
     return withRemedy(`the log in ${directory} is empty, but it had committed records`, config);
   }
   const isUnused = election === null && files.endOffset === 0 && !hasCommitted(ports.disk, directory);
-  const unmarked = isUnused ? markFirstStart(ports, metadata.path, config, files, self) : null;
-  if (unmarked !== null) return unmarked.toString();
+  const markError = isUnused ? markFirstStart(ports, metadata.path, config, files, self) : null;
+  if (markError !== null) return markError.toString();
   const forgotten = findForgottenControllers(ports, config, files);
   if (forgotten !== null) return forgotten;
   if (files.kraftVersion === 0 && !config.quorum.hasStaticVoters && files.voters.length > 1) {

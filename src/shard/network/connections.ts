@@ -498,7 +498,7 @@ export class Connections {
       if (connection.isSevered && nowMs - connection.finishedMs >= FINISH_MS_MAX) {
         this.drop(connection, 'its client has gone, and its records with acks=0 have waited too long');
       } else if (!connection.isSevered && nowMs - connection.rejectedMs >= UNNOTICED_MS_MAX) {
-        // The client goes on losing records, however long the orderly end takes.
+        // The client loses records until it notices, so do not wait for an orderly end. Unlike `close`, this keeps its queue.
         connection.socket.destroy();
       } else if (!connection.isOpen) {
         // The client has got all responses, or at least the kernel has them. It does not close its side.

@@ -174,7 +174,7 @@ export class MembersLink {
     sender: Sender,
   ): boolean {
     if (!this.#isController) {
-      const described: Answered<(typeof Call.DescribeMembers)['response']['fields']> = (members) => {
+      const described = (members: DescribeMembersResponse | null): void => {
         const leader = members?.nodes.find(({ nodeId }) => nodeId === members.leaderId);
         if (leader !== undefined) this.#send(leader, api, body, answered, sender);
         // The membership quorum has no leader, or does not exist. Let the active controller return the right error.

@@ -122,8 +122,8 @@ export function rejoinQuorum(ports: StoragePorts, config: NodeConfig, own: Survi
   const self = selfOf(config, own);
   const { endOffset, syncedOffset, knownEpoch, quorum } = own.metadata;
   const isUnused = endOffset === 0 && syncedOffset === 0 && knownEpoch === 0;
-  const unmarked = isUnused ? markFirstStart(ports, own.dataDirectory, config, quorum, self) : null;
-  if (unmarked !== null) return unmarked.toString();
+  const markError = isUnused ? markFirstStart(ports, own.dataDirectory, config, quorum, self) : null;
+  if (markError !== null) return markError.toString();
   return replaceMetadataDirectory(ports, own.dataDirectory, (directory) => {
     const problem = withLog(
       ports,
