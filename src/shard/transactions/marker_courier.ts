@@ -143,6 +143,8 @@ export class MarkerCourier implements MarkerSender {
         // A call is answered soon. And as long as no other broker leads, a second request would only be a duplicate.
         const leader = memory.columns.leaderOf(slot);
         if (attempt.abandon === null || leader < 0 || leader === delivery.leader) return;
+        // The old protocol keeps the epoch. If the leadership returned, the request could end the producer's next transaction.
+        if (delivery.transaction.marker().transactionVersion < 2) return;
       }
       delivery.backoffMs = 0;
       delivery.moveTo(this.#due);

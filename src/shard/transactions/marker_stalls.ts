@@ -68,7 +68,8 @@ const CAUSES = {
   noAddress:
     'the leader of their partitions lacks the listener that inter.broker.listener.name names on this node; give all ' +
     'brokers a listener of that name',
-  unreachable: 'the leader of their partitions does not respond; check that it runs, and its advertised address',
+  unreachable:
+    'the present or former leader of their partitions does not respond; check that it runs, and its advertised address',
   unsupported: 'the leader of their partitions runs a version without transactions; upgrade that broker',
   notReady: 'the leader of their partitions does not serve them yet; see the log of that broker',
   tooFewReplicas:

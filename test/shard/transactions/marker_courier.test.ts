@@ -5,9 +5,9 @@ import { ErrorCode } from '../../../src/protocol/errors.ts';
 import { HERE, LinkedShard, type ReceivedMarkers } from './linked_shard.ts';
 
 /** Ends the transaction of a producer on partitions of the topic `t`. */
-function end(shard: LinkedShard, producer: number, partitions: readonly number[]) {
+function end(shard: LinkedShard, producer: number, partitions: readonly number[], transactionVersion = 2) {
   const state = { done: 0, coordinatorEpoch: 1 };
-  const fixed = { producerId: BigInt(producer), producerEpoch: 3, isCommit: true, transactionVersion: 2 };
+  const fixed = { producerId: BigInt(producer), producerEpoch: 3, isCommit: true, transactionVersion };
   const marker = () => ({ ...fixed, coordinatorEpoch: state.coordinatorEpoch });
   const pending = shard.links.markers.send(marker, [{ name: 't', partitions }], () => state.done++);
   assert.equal(state.done, 0);
@@ -107,6 +107,22 @@ test('a marker in flight is sent again only to another leader, and then at once'
   respond(three.markers[0]!);
   shard.pass(50);
   assert.equal(ending.done, 1);
+});
+
+test('a marker of the old protocol goes to a new leader only when its request to the former one has ended', () => {
+  const shard = new LinkedShard();
+  const [two, three] = [shard.broker(2), shard.broker(3)];
+  shard.topic('t', [2]);
+  const transaction = end(shard, 7, [0], 0);
+  shard.pass(50);
+  shard.elect('t', 0, 3);
+  shard.pass(20_000);
+  assert.deepEqual([three.markers.length, transaction.done], [0, 0]);
+  respond(two.markers[0]!, () => ErrorCode.NOT_LEADER_OR_FOLLOWER);
+  shard.pass(50);
+  respond(three.markers[0]!);
+  shard.pass(50);
+  assert.equal(transaction.done, 1);
 });
 
 test('a request to a broker that has restarted is repeated at once', () => {
