@@ -49,6 +49,11 @@ export class BrokerLanes {
     return busy < LANES_MAX ? latestMs + PATIENCE_MS : Infinity;
   }
 
+  /** Whether a further request would take the last lane to a broker. */
+  hasOneLeft(broker: number): boolean {
+    return this.#sent.get(broker)?.filter((sent) => sent === null).length === 1;
+  }
+
   /**
    * Sends a request to a broker for which `hasAddress` is true. `answered` is called once, in a later event, unless
    * `close` is called before. Returns a function that gives the request up, and so frees its lane.

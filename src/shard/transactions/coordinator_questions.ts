@@ -31,6 +31,7 @@ interface Question {
 
 /** A request to a broker, by transactional id. */
 interface Batch {
+  readonly broker: number;
   readonly sentMs: number;
   readonly questions: ReadonlyMap<string, Question>;
 }
@@ -41,6 +42,7 @@ interface Batch {
  *
  * A response waits for the slowest coordinator in it. So the questions of a late request are asked again, each partition
  * of `__transaction_state` by itself and over other connections, and a partition stays apart until it answers in time.
+ * If so many are slow that those connections run out, the last one carries the questions of all that wait.
  */
 export class CoordinatorQuestions implements TransactionVerifier {
   readonly #options: LinkOptions;
@@ -55,8 +57,8 @@ export class CoordinatorQuestions implements TransactionVerifier {
   readonly #slowLanes: BrokerLanes;
   readonly #slowSlots = new Set<number>();
   readonly #bySlowSlot = new Map<number, Set<Question>>();
-  /** Slow partitions with a request in flight. Each may occupy only one lane. */
-  readonly #askedSlots = new Set<number>();
+  /** Slow partitions with a request in flight to their leader. Each may occupy only one lane. */
+  readonly #askedSlots = new Map<number, Batch>();
   /** By broker. */
   readonly #failures = new Map<number, { readonly firstMs: number; lastMs: number; isLogged: boolean }>();
   readonly #placement = new RowPlacement();
@@ -131,13 +133,15 @@ export class CoordinatorQuestions implements TransactionVerifier {
       this.#separate(batch);
     }
     for (const [broker, queue] of this.#byBroker) {
-      while (queue.size > 0 && this.#lanes.freeMs(broker) <= nowMs) this.#request(broker, queue, -1, nowMs);
+      while (queue.size > 0 && this.#lanes.freeMs(broker) <= nowMs) this.#request(broker, queue, this.#lanes, nowMs);
       if (queue.size === 0) this.#byBroker.delete(broker);
     }
     for (const [slot, queue] of this.#bySlowSlot) {
       const [first] = queue;
       if (first !== undefined && !this.#askedSlots.has(slot) && this.#slowLanes.freeMs(first.broker) <= nowMs) {
-        this.#request(first.broker, queue, slot, nowMs);
+        const { broker } = first;
+        const questions = this.#slowLanes.hasOneLeft(broker) ? this.#allSlowQuestions() : queue;
+        this.#request(broker, questions, this.#slowLanes, nowMs);
       }
       if (queue.size === 0) this.#bySlowSlot.delete(slot);
     }
@@ -150,6 +154,9 @@ export class CoordinatorQuestions implements TransactionVerifier {
     const { columns } = this.#options.memory;
     for (const question of this.#open) {
       if (columns.leaderOf(question.slot) !== question.broker) this.#settle(question, UNAVAILABLE);
+    }
+    for (const [slot, { broker }] of this.#askedSlots) {
+      if (columns.leaderOf(slot) !== broker) this.#askedSlots.delete(slot);
     }
     this.#lanes.metadataChanged();
     this.#slowLanes.metadataChanged();
@@ -185,25 +192,31 @@ export class CoordinatorQuestions implements TransactionVerifier {
     this.#options.wake();
   }
 
-  /** @param slowSlot the slow partition whose queue it is, or -1 */
-  #request(broker: number, queue: Set<Question>, slowSlot: number, nowMs: number): void {
-    const questions = takeBatch(queue, broker);
+  /** Returns the waiting questions of the slow partitions without a request in flight, the oldest first. */
+  #allSlowQuestions(): Question[] {
+    return [...this.#bySlowSlot]
+      .flatMap(([slot, queue]) => (this.#askedSlots.has(slot) ? [] : [...queue]))
+      .sort((first, second) => first.untilMs - second.untilMs);
+  }
+
+  #request(broker: number, waiting: Iterable<Question>, lanes: BrokerLanes, nowMs: number): void {
+    const questions = takeBatch(waiting, broker);
     if (!hasAddress(broker, this.#options)) return this.#fail(questions, broker, NO_ADDRESS);
-    const batch = { sentMs: nowMs, questions };
-    if (slowSlot < 0) this.#batches = youngSet(this.#batches).add(batch);
-    else this.#askedSlots.add(slowSlot);
-    const lanes = slowSlot < 0 ? this.#lanes : this.#slowLanes;
+    const batch = { broker, sentMs: nowMs, questions };
+    const slowSlots = lanes === this.#slowLanes ? Array.from(questions.values(), ({ slot }) => slot) : [];
+    if (lanes === this.#lanes) this.#batches = youngSet(this.#batches).add(batch);
+    for (const slot of slowSlots) this.#askedSlots.set(slot, batch);
     lanes.send(broker, API, { transactions: Array.from(questions.values(), transactionOf) }, nowMs, (outcome) => {
       const { ports, stalls, wake } = this.#options;
       this.#batches.delete(batch);
-      this.#askedSlots.delete(slowSlot);
+      for (const slot of slowSlots) if (this.#askedSlots.get(slot) === batch) this.#askedSlots.delete(slot);
       wake();
       if ('failure' in outcome && outcome.failure === 'timed-out') {
         this.#lanes.closeIdle(broker);
         this.#slowLanes.closeIdle(broker);
       }
       if ('failure' in outcome) return this.#fail(questions, broker, outcome.why);
-      if (slowSlot >= 0 && ports.clock.monotonicMs() < nowMs + LATE_MS) this.#slowSlots.delete(slowSlot);
+      if (ports.clock.monotonicMs() < nowMs + LATE_MS) for (const slot of slowSlots) this.#slowSlots.delete(slot);
       if (this.#failures.delete(broker)) stalls.clear(keyOf(broker));
       this.#take(questions, outcome.response);
     });
@@ -242,7 +255,9 @@ export class CoordinatorQuestions implements TransactionVerifier {
   /** Only the attempts of clients reveal that a broker cannot be asked, so the stall ends when they end. */
   #fail(questions: ReadonlyMap<string, Question>, broker: number, detail: string): void {
     for (const question of questions.values()) this.#settle(question, UNAVAILABLE);
-    const { ports, stalls } = this.#options;
+    const { ports, stalls, memory } = this.#options;
+    // A former coordinator keeps nobody waiting.
+    if (!questions.values().some(({ slot }) => memory.columns.leaderOf(slot) === broker)) return;
     const nowMs = ports.clock.monotonicMs();
     let failures = this.#failures.get(broker);
     if (failures === undefined || nowMs > failures.lastMs + QUIET_MS) {
@@ -256,15 +271,15 @@ export class CoordinatorQuestions implements TransactionVerifier {
   }
 }
 
-/** Takes the questions for one request out of a queue. A transactional id can be in a request only once. */
-function takeBatch(queue: Set<Question>, broker: number): Map<string, Question> {
+/** Takes the questions for one request out of their queues. A transactional id can be in a request only once. */
+function takeBatch(waiting: Iterable<Question>, broker: number): Map<string, Question> {
   const questions = new Map<string, Question>();
   let size = 0;
-  for (const question of queue) {
+  for (const question of waiting) {
     const { transactionalId, topics } = question.verification;
     if (question.broker !== broker || questions.has(transactionalId)) continue;
     questions.set(transactionalId, question);
-    queue.delete(question);
+    question.queue!.delete(question);
     size += CHARACTER_BYTES_MAX * transactionalId.length;
     for (const { name, partitions } of topics) size += name.length + 8 * partitions.length;
     if (size >= BATCH_BYTES) break;

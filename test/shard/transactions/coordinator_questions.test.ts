@@ -140,6 +140,30 @@ test('a coordinator that hangs delays the others once, by half a second', () => 
   assert.deepEqual([hanging, beside], [['NONE'], ['NONE']]);
 });
 
+test('the questions for a broker whose partitions are all slow still share requests', () => {
+  const shard = new LinkedShard();
+  const { questions } = shard.broker(2);
+  shard.topic(TRANSACTIONS_TOPIC, new Array<number>(10).fill(2));
+  for (const id of 'abcdefghij') verify(shard, id);
+  shard.pass(600);
+  assert.deepEqual(idsOf(questions.slice(1)), ['a', 'b', 'c', 'defghij']);
+});
+
+test('a request to a former coordinator neither delays the next one nor counts as a stall', () => {
+  const { shard } = remote();
+  const next = shard.broker(3);
+  for (let second = 0; second < 9; second++) {
+    verify(shard, 'a');
+    shard.pass(1000);
+  }
+  shard.elect(TRANSACTIONS_TOPIC, 1, 3);
+  const results = verify(shard, 'a');
+  shard.pass(50);
+  next.questions[0]!.respond(responseTo(next.questions[0]!.body));
+  shard.pass(20_000);
+  assert.deepEqual([results, shard.warnings], [['NONE'], []]);
+});
+
 test('a question ends when its coordinator moves or the node stops', () => {
   const { shard } = remote();
   const [moved, stopped] = [verify(shard, 'a'), verify(shard, 'b')];
