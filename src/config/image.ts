@@ -5,6 +5,7 @@
 import { parseAddress } from './address.ts';
 import { listenerHost, type ListenerOptions } from './default_listeners.ts';
 import { parseEndpoint } from './listeners.ts';
+import type { NodeConfig } from './node_config.ts';
 import type { ConfigEntry, ConfigOrigin } from './origin.ts';
 import type { Findings } from './problems.ts';
 import { BrokenProperties, readProperties } from './properties.ts';
@@ -63,6 +64,11 @@ export function asLinesOfFile(variables: readonly ConfigEntry[], findings: Findi
 }
 
 const ORIGIN: ConfigOrigin = { kind: 'environment', place: 'default of the image' };
+
+/** Whether the node has the image's own listeners, because no file or variable names any. */
+export function hasImageListeners({ written }: Pick<NodeConfig, 'written'>): boolean {
+  return written.some(({ name, place }) => name === 'listeners' && place === ORIGIN.place);
+}
 
 /** Sets `log.dirs` in `merged`, unless a directory is chosen. */
 export function addImageDirectory(root: string, files: Files, merged: Map<string, ConfigEntry>): void {

@@ -25,6 +25,7 @@ import { DirectoryCheck } from './logs/directory_check.ts';
 import { checkDisplaced } from './logs/displaced_logs.ts';
 import { FoundLogs } from './logs/found_logs.ts';
 import { findLoneFutureLog, warnOfLoneStrays } from './logs/lone_logs.ts';
+import { findLostProtection } from './registration/lost_protection.ts';
 import { MembershipGroup } from './seeds/members/membership_group.ts';
 import { allocateNodeMemory, type NodeMemory } from './node_memory.ts';
 import { ownEndpoints } from './own_endpoints.ts';
@@ -190,6 +191,7 @@ function openMetadata(
       parts.firstStartMark.check(config.nodeId, metadata.log.voters, image.cluster) ??
       findUnknownBroker(ports, directories, isKnown, knowsTopic) ??
       findOutdatedConfirmation(directories, config, image) ??
+      findLostProtection(config, image.cluster) ??
       // This comes before `findRefusal`, which would advise giving up the successor, without saying that the logs here are outdated.
       checkDisplaced(ports, directories, directoryCheck.findDisplaced()) ??
       directoryCheck.findRefusal(foundLogs, metadata.member.isLeaderOlder()) ??

@@ -3,6 +3,8 @@ import { test } from 'node:test';
 import { mountedFileOf } from '../../src/config/image.ts';
 import type { ConfigSources, ResolvedConfig } from '../../src/config/resolve.ts';
 import { UnreadableFile, type SecretSource } from '../../src/config/secrets.ts';
+import { findLostProtection } from '../../src/control/registration/lost_protection.ts';
+import type { BrokerImage } from '../../src/metadata/cluster_image.ts';
 import { fileOf, run, scratchDirectory } from '../cli/run_command.ts';
 import { resolveFile } from './sources.ts';
 
@@ -122,6 +124,17 @@ test("a file for Kafka's start script stops a node that has no start file", () =
   const files = { '/etc/kafka/server.properties': 'log.retention.ms=-1' };
   match(inImage({}, files, { file: null }).errors.join(), /name it with --config/);
   deepEqual(inImage({}, files).errors, []);
+});
+
+test('a broker that has had logins does not start with the open listeners of the image', () => {
+  const refusalOf = (securityProtocol: number, variables: Variables = {}): string | null => {
+    const node = inImage(variables, {}, { file: null }).node!;
+    const endpoints = [{ name: 'CLIENT', host: 'a', port: 1, securityProtocol }];
+    const brokers = new Map([[node.nodeId, { endpoints } as Partial<BrokerImage> as BrokerImage]]);
+    return findLostProtection(node, { brokers });
+  };
+  match(refusalOf(3)!, /last ran with SASL_SSL on its listener CLIENT/);
+  deepEqual([refusalOf(0), refusalOf(3, { KAFKA_LISTENERS: 'PLAINTEXT://:9092' })], [null, null]);
 });
 
 test("Kafka's variables are read like lines of a file", () => {
