@@ -69,20 +69,25 @@ export function atCoordinator<Result>(
   return cluster.retrying(async () => work(await findCoordinator(cluster, kind, key)));
 }
 
-/** Like `atCoordinator`, for a change. It stays in doubt even if the last attempt has found no coordinator. */
+/** Like `atCoordinator`, for a change. Once an attempt has ended in doubt, so does any later failure. */
 export async function changeAtCoordinator(
   cluster: ClusterClient,
   kind: Coordinated,
   key: string,
   change: (nodeId: number) => Promise<void>,
 ): Promise<void> {
-  let wasTried = false;
-  const attempt = (nodeId: number): Promise<void> => {
-    wasTried = true;
-    return change(nodeId);
+  let isInDoubt = false;
+  const attempt = async (nodeId: number): Promise<void> => {
+    const failure = await orFailure(change(nodeId));
+    if (!(failure instanceof AdminError)) return;
+    isInDoubt ||= failure.kind === 'unavailable';
+    throw failure;
   };
   const outcome = await orFailure(atCoordinator(cluster, kind, key, attempt));
-  if (outcome instanceof AdminError) throw wasTried ? withDoubt(outcome) : outcome;
+  if (!(outcome instanceof AdminError)) return;
+  if (!isInDoubt) throw outcome;
+  if (outcome.kind === 'unavailable') throw withDoubt(outcome);
+  throw new AdminError(outcome.kind, `${outcome.message}; an earlier attempt may have taken effect`, outcome.errorCode);
 }
 
 /**

@@ -8,8 +8,9 @@ import { ErrorCode } from '../../src/protocol/errors.ts';
 import type { Message } from '../../src/protocol/schema_language.ts';
 import { commandPorts } from '../../src/tools/common/command_ports.ts';
 
-test('a commit that has timed out stays in doubt, even if its coordinator is gone afterwards', async () => {
+test('a commit that has timed out stays in doubt, even if its coordinator is gone afterwards or refuses it', async () => {
   const errorCode = ErrorCode.COORDINATOR_NOT_AVAILABLE;
+  let results: number[] = [];
   const commit = (...lookups: number[]) => {
     const cluster = {
       retrying: (work: () => Promise<void>) => work().catch(work),
@@ -17,7 +18,9 @@ test('a commit that has timed out stays in doubt, even if its coordinator is gon
       gather: () => ({ missing: [] }),
       metadata: () => ({ topics: [] }),
       askAny: () => ({ coordinators: [{ errorCode: lookups.shift() }] }),
-      ask: () => ({ topics: [{ name: 't', partitions: [{ partitionIndex: 0, errorCode }] }] }),
+      ask: () => ({
+        topics: [{ name: 't', partitions: [{ partitionIndex: 0, errorCode: results.shift() ?? errorCode }] }],
+      }),
     };
     return setOffsets(cluster as unknown as ClusterClient, {
       id: 'g',
@@ -28,6 +31,8 @@ test('a commit that has timed out stays in doubt, even if its coordinator is gon
   await rejects(commit(ErrorCode.NONE, ErrorCode.NONE), { message });
   await rejects(commit(ErrorCode.NONE, errorCode), { message });
   await rejects(commit(errorCode, errorCode), /NOT_AVAILABLE\)$/);
+  results = [errorCode, ErrorCode.UNKNOWN_MEMBER_ID];
+  await rejects(commit(ErrorCode.NONE, ErrorCode.NONE), /; an earlier attempt may have taken effect$/);
 });
 
 test('an offset of 2^63 - 1, which Apache Kafka can return, keeps every digit', async () => {

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { AdminError, beforeChange } from '../../admin/admin_error.ts';
+import { AdminError, beforeChange, orFailure } from '../../admin/admin_error.ts';
 import type { ClusterClient } from '../../admin/cluster_client.ts';
 import { checkedName } from '../../admin/partitions.ts';
 import { deleteRecords, planRecordDeletion } from '../../admin/record_deletion.ts';
@@ -29,8 +29,10 @@ export function addDelete(noun: Command, context: CommandContext): void {
         const effect = `All records of ${listOf(topics.map(({ name }) => name))} will be lost.\n`;
         await confirm(`Delete ${countText(topics.length, 'topic')}?`, effect);
         for (const topic of topics) {
-          await deleteTopic(cluster, topic);
-          print({ text: `Deleted topic ${topic.name}.\n`, facts: { topic: topic.name } });
+          const failure = await orFailure(deleteTopic(cluster, topic));
+          if (failure instanceof AdminError && !(options.ifExists && failure.kind === 'not-found')) throw failure;
+          const text = failure ? `Topic ${topic.name} was deleted meanwhile.\n` : `Deleted topic ${topic.name}.\n`;
+          print({ text, facts: { topic: topic.name } });
         }
         return 0;
       }),
