@@ -50,6 +50,8 @@ export class SimEndpoint implements Socket {
   readonly localAddress: string;
   readonly remoteAddress: string;
   tls: TlsSession | null = null;
+  /** While set, what this end sends is lost and retransmitted, although other connections between the hosts work. */
+  isStalled = false;
 
   #peer: SimEndpoint | null = null;
   #events: SocketEvents | null = null;
@@ -348,7 +350,7 @@ export class SimEndpoint implements Socket {
     const first = this.#wire[0];
     if (peer === null || first === undefined) return;
     const internet = this.host.internet;
-    const reachable = internet.passes(this.host, peer.host);
+    const reachable = !this.isStalled && internet.passes(this.host, peer.host);
     // After a power cut, a host resets its old connections once it is up again and bytes arrive. Until then,
     // retransmit.
     const listens = peer.#kernel !== 'gone' || peer.host.listeners.size > 0;
