@@ -45,7 +45,7 @@ export async function createAcls(cluster: ClusterClient, acls: Acl[]): Promise<{
     .map((codes) => ({ ...codes, resourcePatternType: codes.patternType }));
   let created = 0;
   for (const creations of batchesOf(all, namesOf)) {
-    const { results } = await cluster.askAny(CREATE_ACLS, { creations });
+    const { results } = await cluster.askAny(CREATE_ACLS, { creations }).catch(failingAfter(created, 'created'));
     created += results.filter(({ errorCode }) => errorCode === ErrorCode.NONE).length;
     for (const result of results) check(result, `${created} of ${acls.length} ACLs were created`);
   }
@@ -92,7 +92,9 @@ export async function deleteAcls(cluster: ClusterClient, acls: readonly Acl[]): 
   }));
   const deleted: Acl[] = [];
   for (const filters of batchesOf(all, namesOf)) {
-    const { filterResults } = await cluster.askAny(DELETE_ACLS, { filters });
+    const { filterResults } = await cluster
+      .askAny(DELETE_ACLS, { filters })
+      .catch(failingAfter(deleted.length, 'deleted'));
     const matches = filterResults.flatMap(({ matchingAcls }) => matchingAcls);
     deleted.push(...matches.filter(({ errorCode }) => errorCode === ErrorCode.NONE).map(aclOf));
     for (const result of [...filterResults, ...matches]) {
@@ -165,6 +167,14 @@ function aclOf({ principal, permissionType, operation, resourceType, resourceNam
     resourceName,
     pattern: PATTERNS[patternType - FIRST_PATTERN] ?? unknown(),
     host,
+  };
+}
+
+/** Adds to the failure of a request what the requests before it have changed. */
+function failingAfter(count: number, verb: 'created' | 'deleted'): (error: unknown) => never {
+  return (error) => {
+    if (count === 0 || !(error instanceof AdminError)) throw error;
+    throw new AdminError(error.kind, `${count} ACLs were ${verb}, and then: ${error.message}`, error.errorCode);
   };
 }
 

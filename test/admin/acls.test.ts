@@ -1,6 +1,7 @@
 import { deepEqual, match, notEqual, ok, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import { aclKey, createAcls, deleteAcls } from '../../src/admin/acls.ts';
+import { AdminError } from '../../src/admin/admin_error.ts';
 import type { ClusterClient } from '../../src/admin/cluster_client.ts';
 import { ErrorCode } from '../../src/protocol/errors.ts';
 import { LONG_NAME_BYTES, LONG_NAMES_MAX } from '../../src/protocol/long_names.ts';
@@ -24,7 +25,7 @@ test('ACLs whose names contain the separator have different keys', () => {
 test('a creation that stops halfway leaves no permission without its denial', async () => {
   const created: string[] = [];
   const cluster = {
-    askAny(_api: unknown, { creations }: CreateAclsRequest) {
+    async askAny(_api: unknown, { creations }: CreateAclsRequest) {
       const errorCode = created.length === 0 ? ErrorCode.NONE : ErrorCode.POLICY_VIOLATION;
       if (errorCode === ErrorCode.NONE) created.push(...creations.map(({ resourceName }) => resourceName));
       return { results: creations.map(() => ({ errorCode, errorMessage: null })) };
@@ -35,6 +36,23 @@ test('a creation that stops halfway leaves no permission without its denial', as
   const denial = { ...all, resourceName: 'secret', permission: 'deny' } as const;
   await rejects(createAcls(cluster, [all, ...others, denial]), /500 of 602 ACLs were created/);
   deepEqual(created.slice(0, 2), ['secret', '*']);
+});
+
+test('a creation whose connection ends halfway says how far it has come', async () => {
+  let requests = 0;
+  const cluster = {
+    async askAny(_api: unknown, { creations }: CreateAclsRequest) {
+      if (requests++ > 0) throw new AdminError('unavailable', 'closed');
+      return { results: creations.map(() => ({ errorCode: ErrorCode.NONE })) };
+    },
+  } as unknown as ClusterClient;
+  const acls = Array.from({ length: 600 }, (_, at) => ({
+    ...REST,
+    principal: 'User:bob',
+    resourceName: `g${at}`,
+    host: '*',
+  }));
+  await rejects(createAcls(cluster, acls), { message: '500 ACLs were created, and then: closed' });
 });
 
 test('no ACL is sent if one has an invalid name or host', async () => {
@@ -54,7 +72,7 @@ test('no ACL is sent if one has an invalid name or host', async () => {
 test('denials of other types of resources do not separate the ACLs of the cluster', async () => {
   const created: string[] = [];
   const cluster = {
-    askAny(_api: unknown, { creations }: CreateAclsRequest) {
+    async askAny(_api: unknown, { creations }: CreateAclsRequest) {
       created.push(...creations.map(({ principal }) => principal));
       return { results: creations.map(() => ({ errorCode: ErrorCode.NONE, errorMessage: null })) };
     },
@@ -67,7 +85,7 @@ test('denials of other types of resources do not separate the ACLs of the cluste
 
 test('a permission is deleted before its denial, and the ACLs of the cluster last', async () => {
   const cluster = {
-    askAny: (_api: unknown, { filters }: DeleteAclsRequest) => ({
+    askAny: async (_api: unknown, { filters }: DeleteAclsRequest) => ({
       filterResults: filters.map((filter) => ({
         errorCode: ErrorCode.NONE,
         matchingAcls: [{ ...filter, errorCode: ErrorCode.NONE }],
@@ -87,7 +105,7 @@ test('a permission is deleted before its denial, and the ACLs of the cluster las
 test('a creation warns of slips, and of hosts that Apache Kafka ignores', async () => {
   const cluster = {
     gather: () => ({ answers: [{ isMillrace: false }], missing: [] }),
-    askAny: () => ({
+    askAny: async () => ({
       errorCode: ErrorCode.NONE,
       brokers: [],
       results: [{ errorCode: ErrorCode.NONE, errorMessage: null }],
@@ -100,7 +118,7 @@ test('a creation warns of slips, and of hosts that Apache Kafka ignores', async 
 test('no request has more long names than a broker accepts', async () => {
   const sizes: number[] = [];
   const cluster = {
-    askAny(_api: unknown, { creations, filters }: Partial<CreateAclsRequest & DeleteAclsRequest>) {
+    async askAny(_api: unknown, { creations, filters }: Partial<CreateAclsRequest & DeleteAclsRequest>) {
       const acls = creations ?? filters!;
       sizes.push(acls.length);
       return {
