@@ -78,6 +78,11 @@ function readKeys(reader: MechanismReader): IssuerKeysConfig {
 
 function readSignedClaims(reader: MechanismReader): ClaimRules {
   const claims = readClaims(reader);
+  if (reader.text('sasl.oauthbearer.sub.claim.name') === null) {
+    reader.problems.push(
+      'sasl.oauthbearer.sub.claim.name is empty; name the claim with the user, or remove the key to use sub',
+    );
+  }
   for (const [what, isSet] of [
     ['issuer', claims.issuer !== null],
     ['audience', claims.audiences.length > 0],

@@ -56,6 +56,15 @@ test("a listener of the file that Apache Kafka's image leaves closed stops the s
   deepEqual(inImage(advertised, {}, { file: withSeeds }).errors, []);
 });
 
+test('in the image, only the mounted file may lose its protection to a variable without a warning', () => {
+  const [mounted, text] = ['/mnt/shared/config/server.properties', 'ssl.client.auth=required'];
+  const warns = (path: string): boolean =>
+    inImage({ KAFKA_SSL_CLIENT_AUTH: 'none' }, { [mounted]: text }, { file: { path, text } }).warnings.some((warning) =>
+      warning.includes('replaces ssl.client.auth'),
+    );
+  deepEqual([warns(mounted), warns('/own.properties')], [false, true]);
+});
+
 test('outside the image, a variable that changes the protection of the file gets a warning', () => {
   const warningsWith = (environment: Variables): string =>
     resolveFile('ssl.truststore.location=/own', { environment }).warnings.join();

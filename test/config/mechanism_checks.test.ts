@@ -33,6 +33,7 @@ test('OAUTHBEARER without a way to verify tokens stops the start', () => {
     [[KEYS, ISSUER, AUDIENCE], /^$/],
     [[KEYS, ISSUER, AUDIENCE].map((line) => `listener.name.outer.oauthbearer.${line}`), /^$/],
     [[KEYS, ISSUER], /needs sasl.oauthbearer.expected.audience/],
+    [[KEYS, ISSUER, AUDIENCE, 'sasl.oauthbearer.sub.claim.name='], /sub.claim.name is empty/],
     [[KEYS, AUDIENCE], /needs sasl.oauthbearer.expected.issuer/],
     [[KEYS, ISSUER, 'sasl.oauthbearer.allow.unverified.audience=true'], /^$/],
     [[KEYS, AUDIENCE, 'sasl.oauthbearer.allow.unverified.issuer=true'], /^$/],
