@@ -139,12 +139,12 @@ export class MarkerCourier implements MarkerSender {
       if (place === this.#due) return;
       const slot = image.topicByName(topic)?.slotOf(partition) ?? -1;
       if (slot === delivery.slot && (slot < 0 || memory.columns.versionOf(slot) === delivery.version)) return;
+      // The old protocol keeps the epoch. If the leader or the topic returned, a late request could end the next transaction.
+      if (attempt !== null && delivery.transaction.marker().transactionVersion < 2) return;
       if (attempt !== null && slot >= 0) {
         // A call is answered soon. And as long as no other broker leads, a second request would only be a duplicate.
         const leader = memory.columns.leaderOf(slot);
         if (attempt.abandon === null || leader < 0 || leader === delivery.leader) return;
-        // The old protocol keeps the epoch. If the leadership returned, the request could end the producer's next transaction.
-        if (delivery.transaction.marker().transactionVersion < 2) return;
       }
       delivery.backoffMs = 0;
       delivery.moveTo(this.#due);

@@ -125,6 +125,20 @@ test('a marker of the old protocol goes to a new leader only when its request to
   assert.equal(transaction.done, 1);
 });
 
+test('a marker of the old protocol waits for its response although its topic is deleted', () => {
+  const shard = new LinkedShard();
+  const { markers } = shard.broker(2);
+  shard.topic('t', [2]);
+  const transaction = end(shard, 7, [0], 0);
+  shard.pass(50);
+  shard.deleteTopic('t');
+  shard.pass(20_000);
+  assert.equal(transaction.done, 0);
+  respond(markers[0]!, () => ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+  shard.pass(1000);
+  assert.equal(transaction.done, 1);
+});
+
 test('a request to a broker that has restarted is repeated at once', () => {
   const shard = new LinkedShard();
   const { markers } = shard.broker(2);
