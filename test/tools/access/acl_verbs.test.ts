@@ -14,7 +14,7 @@ async function outcomeWith(...later: (string[] | null)[]): Promise<string> {
   const lists = [['old'], ...later];
   const cluster = {
     retrying: (work: () => Promise<unknown>) => work().catch(work),
-    askAny({ request }: { request: { apiKey: number } }) {
+    async askAny({ request }: { request: { apiKey: number } }) {
       if (request.apiKey === ApiKey.DeleteAcls) {
         return { filterResults: [{ errorCode: 0, matchingAcls: [{ errorCode: 0, ...topic('old'), ...ENTRY }] }] };
       }
@@ -44,7 +44,7 @@ test('a deletion by host warns of the ACLs that spell that host differently', as
   let hosts = ['::1', '0:0:0:0:0:0:0:1', '::2', '::/64', '*'];
   const cluster = {
     retrying: (work: () => Promise<unknown>) => work(),
-    askAny({ request }: { request: { apiKey: number } }) {
+    async askAny({ request }: { request: { apiKey: number } }) {
       const acls = hosts.map((host) => ({ ...ENTRY, host }));
       if (request.apiKey !== ApiKey.DeleteAcls) return { errorCode: 0, resources: [{ ...topic('t'), acls }] };
       hosts = hosts.slice(1);
@@ -67,7 +67,7 @@ test('a deletion by host warns of the ACLs that spell that host differently', as
 });
 
 test('a deletion that matches nothing advises only options that it lacks', async () => {
-  const cluster = { askAny: () => ({ errorCode: 0, resources: [] }) } as unknown as ClusterClient;
+  const cluster = { askAny: async () => ({ errorCode: 0, resources: [] }) } as unknown as ClusterClient;
   const refuses = (options: AclChoice, message: string) =>
     rejects(deleteMatches(cluster, { principal: ['User:bob'], topic: ['t'], ...options }, { confirm: () => fail() }), {
       message,
@@ -99,7 +99,7 @@ test('an empty prefix does not stand for the tokens of all users', () => {
 
 test('a list quotes the names that begin or end with a space', async () => {
   const acls = [ENTRY, { ...ENTRY, principal: 'User:alice ', host: ' 10.0.0.1' }];
-  const cluster = { askAny: () => ({ errorCode: 0, resources: [{ ...topic('t\u00a0'), acls }] }) };
+  const cluster = { askAny: async () => ({ errorCode: 0, resources: [{ ...topic('t\u00a0'), acls }] }) };
   const options = { principal: ['User:alice', 'User:alice '], dryRun: true };
   const { text } = await deleteMatches(cluster as unknown as ClusterClient, options, { confirm: () => fail() });
   match(text, /^User:alice +allow .* "t\u00a0" +literal +\*$/m);
