@@ -25,8 +25,16 @@ export interface AbortedTransaction {
   readonly firstOffset: number;
   /** Offset of its marker. */
   readonly lastOffset: number;
-  /** Last stable offset after the marker was written. Later entries concern only records at or above it. */
+  /** Last stable offset after the marker was written. Readers use `stableEndOf`. */
   readonly lastStableOffset: number;
+}
+
+/**
+ * Returns an offset below which no later entry has records. A follower of Apache Kafka can store too high a value: the start of a
+ * transaction that it has fetched together with the marker, but that begins behind it.
+ */
+export function stableEndOf({ lastOffset, lastStableOffset }: AbortedTransaction): number {
+  return Math.min(lastStableOffset, lastOffset + 1);
 }
 
 /** What an index must contain. The file has no checksum of its own, see `transaction_index_marks.ts`. */

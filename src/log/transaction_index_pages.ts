@@ -7,6 +7,7 @@ import {
   abortedTransactionBytes,
   damagedIndex,
   parseAbortedTransactions,
+  stableEndOf,
   type AbortedTransaction,
 } from './transaction_index.ts';
 
@@ -180,9 +181,9 @@ export class TransactionIndexPages {
     if (transactions === null) return this.#damaged();
     let firstOffsetMin = Infinity;
     let lastStableOffsetMax = -1;
-    for (const { firstOffset, lastStableOffset } of transactions) {
-      firstOffsetMin = Math.min(firstOffsetMin, firstOffset);
-      lastStableOffsetMax = Math.max(lastStableOffsetMax, lastStableOffset);
+    for (const transaction of transactions) {
+      firstOffsetMin = Math.min(firstOffsetMin, transaction.firstOffset);
+      lastStableOffsetMax = Math.max(lastStableOffsetMax, stableEndOf(transaction));
     }
     const lastOffsetMax = transactions.at(-1)!.lastOffset;
     const page = { entries, firstOffsetMin, lastOffsetMax, lastStableOffsetMax, transactions };

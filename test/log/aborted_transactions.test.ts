@@ -233,6 +233,18 @@ function manyAborted(count: number): AbortedTransaction[] {
   return [...all, { producerId: 2, firstOffset: 0, lastOffset: 2 * count + 1, lastStableOffset: 2 * count + 2 }];
 }
 
+test('a last stable offset behind its marker, as a follower of Apache Kafka stores it, ends no search', () => {
+  const { machine, log } = withAborted();
+  const all = manyAborted(1000)
+    .slice(0, -1)
+    .map((one) => ({ ...one, lastStableOffset: 5000 }));
+  const bytes = encodeAbortedTransactions(all);
+  machine.put(indexPath, bytes);
+  const { entries, crc } = Object.assign(log.segments[0]!, { aborted: checksumOf(simKernels, bytes) }).aborted;
+  Object.assign(machine.row, { activeAborted: entries, activeAbortedCrc: crc }).publish();
+  assert.deepEqual(collect(machine, machine.abortedTransactions(), 0, 3000), all);
+});
+
 test('a large index is read in parts, also when it grows, and by compaction', () => {
   const { machine, log } = withAborted();
   const all = manyAborted(150_000);

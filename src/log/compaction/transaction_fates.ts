@@ -11,6 +11,7 @@ import {
   checksumOf,
   damagedIndex,
   isWellFormedIndex,
+  stableEndOf,
   readIndexBytes,
   type AbortedTransaction,
 } from '../transaction_index.ts';
@@ -61,11 +62,12 @@ export class TransactionFates {
     this.#indexes.push(index);
     let stableEnd = -1;
     for (let at = 0; at < index.byteLength; at += abortedTransactionBytes) {
-      const { producerId, lastStableOffset } = abortedTransactionAt(index, at);
+      const transaction = abortedTransactionAt(index, at);
+      const { producerId } = transaction;
       const known = this.#places.get(producerId);
       if (known === undefined) this.#places.set(producerId, [firstPlace + at]);
       else known.push(firstPlace + at);
-      stableEnd = Math.max(stableEnd, lastStableOffset);
+      stableEnd = Math.max(stableEnd, stableEndOf(transaction));
     }
     return stableEnd;
   }
