@@ -277,7 +277,7 @@ export class LogProducers {
   }
 
   /**
-   * Returns an offset below which all records are committed, and so are the markers of their transactions. A snapshot does not say
+   * Returns an offset below which all records are replicated, and so are the markers of their transactions. A snapshot does not say
    * where ended transactions began, so this is 0 until the high watermark has passed all that the log was opened with.
    */
   settledEnd(highWatermark: number): number {

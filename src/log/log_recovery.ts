@@ -59,7 +59,7 @@ export function recoverLogs(recoveries: readonly LogRecovery[], ports: RecoveryP
 
 /**
  * Repairs a log after a crash, so that it can then be opened as after a clean stop. Cuts off a torn tail, and rebuilds
- * indexes, leader epochs and producer state unless they are trustworthy or already right. Batches above the recovery
+ * indexes, leader epochs and producer state unless they are trustworthy. Batches above the recovery
  * point are checked but not synced; the owner of the log syncs them later. File names in the directory are synced here.
  * The name of the directory itself was synced when the start probed the log directory.
  *

@@ -44,9 +44,9 @@ export class PartitionLog {
   #isClosed = false;
 
   /**
-   * Opens the log of a directory and recovers it. After a clean stop, only headers at the ends of the segments are
-   * read. Otherwise every batch above the recovery point is checked, and the log is cut after the last valid one.
-   * Blocks.
+   * Opens the log of a directory and recovers it. After a clean stop, only the transaction indexes and the headers at
+   * the ends of the segments are read. Otherwise every batch above the recovery point is checked, and the log is
+   * cut after the last valid one. Blocks.
    */
   static open(options: PartitionLogOptions): PartitionLog | LogFailure {
     assertLogConfig(options.config);

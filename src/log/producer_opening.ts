@@ -61,7 +61,7 @@ export interface ProducerOpeningOptions {
   /** Base offsets of the transaction indexes that were missing, and are placeholders now. */
   readonly placeholders?: readonly number[];
   /**
-   * From this offset on, snapshots and transaction indexes are not trusted: after a crash, they may describe batches
+   * What snapshots and transaction indexes say of batches from this offset on is not trusted: after a crash, they may describe batches
    * that are no longer in the log. Infinity after a clean stop.
    */
   readonly trustedBelow: number;
@@ -92,7 +92,7 @@ export interface OpenedProducers extends Readonly<ReplayDamage> {
  *       ─► replay the batches behind it, rebuilding indexes and snapshots that are untrusted
  *       ─► compare an untrusted snapshot of the log end with the result, and keep it if it is the same
  *
- * Afterwards there is at most one snapshot per segment, at its base offset, and the newest one.
+ * It removes the snapshots that are neither at the base offset of a segment nor the newest, except one that it has had to skip.
  *
  * The replay reads only headers and markers. At the first sign of a transaction, the CRCs of all its batches are checked,
  * and a wrong one refuses the log. A later repair of that batch would not correct the outcomes that were derived from it.

@@ -26,7 +26,7 @@ const marker = new TransactionMarker();
 
 /**
  * What the batches of a log up to `endOffset` say about their producers. Apart from expired producers, this depends on
- * the log alone. So it can be rebuilt from any snapshot and the batches behind it.
+ * the log alone. So it can be rebuilt from a snapshot and the batches behind it, unless compaction has changed those.
  */
 export class ProducerState {
   /** All batches below this offset are included. */
@@ -53,8 +53,8 @@ export class ProducerState {
   }
 
   /**
-   * Returns the entry of a producer, and creates it if necessary. A new entry is not part of the state until a batch is
-   * written.
+   * Returns the entry of a producer, and creates it if necessary. A new entry has no epoch until a batch is
+   * written, and snapshots leave it out.
    */
   obtain(producerId: ProducerId): ProducerEntry {
     let entry = this.#entries.get(producerId);

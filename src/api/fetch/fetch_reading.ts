@@ -292,7 +292,7 @@ export class FetchReading {
     const aborted: AbortedTransaction[] = [];
     const collected = host.abortedTransactions.collect(row, plan.fetchOffset[at]!, endOffset, aborted);
     if (collected === 'failed') this.#readFailed(plan, at, 'failed', host.abortedTransactions.failure);
-    else if (aborted.length > 0) plan.aborted.set(at, aborted);
+    else if (collected === 'found' && aborted.length > 0) plan.aborted.set(at, aborted);
     return collected === 'found';
   }
 

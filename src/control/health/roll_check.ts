@@ -1,5 +1,6 @@
 import { controlClient } from '../../client/node_clients.ts';
 import { routeTo } from '../../client/node_links.ts';
+import { isOfSecurity } from '../../client/peer_request.ts';
 import type { Peers } from '../../client/peers.ts';
 import type { NodeConfig } from '../../config/node_config.ts';
 import { METADATA_VERSION_OF } from '../../metadata/features.ts';
@@ -134,6 +135,9 @@ export class RollCheck {
       round.peers.send(nodeId, DESCRIBE_STALLS, { ofAllNodes: false }, (outcome) => {
         // Apache Kafka does not serve the request. That it says so shows that it runs.
         if ('failure' in outcome && outcome.failure === 'unsupported') return this.#take(round, nodeId, null);
+        if ('failure' in outcome && isOfSecurity(outcome)) {
+          return this.#end(round, no(`TLS or the login fails at node ${nodeId}, see the log`));
+        }
         if ('failure' in outcome || outcome.response.errorCode !== ErrorCode.NONE) {
           return this.#end(round, no(silence(nodeId)));
         }

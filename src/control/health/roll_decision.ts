@@ -45,7 +45,7 @@ export function decideRoll({ brokers, voters, partitions }: RollFacts): Verdict 
     ...(tight > 0 ? [`${counted(tight, 'partition')} without a replica to spare`] : []),
     ...(voters < SPARING_VOTERS ? [`a quorum of ${counted(voters, 'voter')}`] : []),
   ];
-  const whole = 'all nodes are well, and all replicas are in sync';
+  const whole = 'all running nodes are well, and all replicas are in sync';
   return yes(interrupted.length === 0 ? whole : `${whole}; a restart still interrupts ${interrupted.join(' and ')}`);
 }
 

@@ -41,7 +41,7 @@ const NO_LEADER =
   'the cluster has no leader that the node reaches, so nothing can be changed, no broker can start, and partitions wait ' +
   'if their leader or an in-sync replica is dead';
 const START_CONTROLLERS =
-  "start controllers until more than half of them run. If they are lost for good, see 'millrace quorum recover --help'";
+  "start controllers until more than half of them run and have space on their disks. If they are lost for good, see 'millrace quorum recover --help'";
 const REPAIR_LINK =
   'TLS, a login or a missing permission keeps the node from a controller, which may be well; see the logs of both. ' +
   'A stopped controller behind a proxy looks the same. Start those that do not run';

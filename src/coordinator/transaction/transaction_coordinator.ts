@@ -190,7 +190,7 @@ export class TransactionCoordinator implements CoordinatorState<TransactionRecor
 const WAIT_MS_MAX = 100;
 const SLOW_END_MS = 5_000;
 const MARKERS_MISSING =
-  'a producer cannot continue because a partition has not stored the end of its last transaction: check that the partition has a leader and enough replicas in sync';
+  'a producer cannot continue because a partition has not stored the end of its last transaction: check that the partition has a leader and enough replicas in sync; with the old protocol, it also waits 35 s for a former leader that is silent';
 const NO_PRODUCER_IDS =
   'transactional producers cannot start because the controller gives no producer ids: check that a controller is active';
 const LIMIT_TOO_LOW =

@@ -33,7 +33,8 @@ export async function showEvents(
     await follow({ events: items, missing, hasGap: false }, () => cluster.pause(PAUSE_MS).then(next), session, signal);
     return 0;
   }
-  const note = events.length === 0 ? 'The brokers have seen no such events since they started.\n' : '';
+  const note =
+    events.length === 0 ? 'Since they started, the brokers have seen no such events that you may describe.\n' : '';
   return {
     text: items.map(lineOf).join(''),
     facts: { items, total: events.length, missing } satisfies Omit<Events, 'isPending'>,

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { decideRoll, type RolledPartition } from '../../../src/control/health/roll_decision.ts';
 
 const ACTIVE = { isFenced: false, isInControlledShutdown: false };
-const WHOLE = 'yes: all nodes are well, and all replicas are in sync';
+const WHOLE = 'yes: all running nodes are well, and all replicas are in sync';
 
 function decide(partition: Partial<RolledPartition>, { minimum = 2, third = ACTIVE, voters = 3 } = {}): string {
   const { isOk, reason } = decideRoll({

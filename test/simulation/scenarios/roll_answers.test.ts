@@ -54,7 +54,7 @@ test('a broker that knows no voters waits for those that the leader names, but n
   });
   scenario.until('all are ready', () => all.every(({ isReady }) => isReady));
   const reasons = Array.from({ length: 5 }, () => all[1]!.roll().reason);
-  assert.match(reasons.join('\n'), /all nodes are well.*a quorum of 1 voter/);
+  assert.match(reasons.join('\n'), /all running nodes are well.*a quorum of 1 voter/);
   all[0]!.node.kill();
   assert.equal(all[1]!.roll().isOk, false);
 });
