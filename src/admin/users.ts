@@ -12,7 +12,7 @@ import {
   type AlterUserScramCredentialsRequest,
 } from '../protocol/schema/51_alter_user_scram_credentials.ts';
 import { newSalt, saltPassword, SCRAM_MECHANISMS } from '../security/scram_credential.ts';
-import { accepted, AdminError, orFailure, type Rejectable } from './admin_error.ts';
+import { accepted, AdminError, beforeChange, orFailure, type Rejectable } from './admin_error.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { sendCredentialChanges } from './credential_changes.ts';
 import { wholePage } from './lists.ts';
@@ -62,7 +62,7 @@ export async function setPassword(
   const mistake = passwordMistake(password);
   if (mistake !== null) throw new AdminError('invalid', `the password ${mistake}`);
   const bytes = new TextEncoder().encode(withinLimit(password, 'the password'));
-  const before = await (mustExist ? existingUser(cluster, name) : findUser(cluster, name));
+  const before = await beforeChange(mustExist ? existingUser(cluster, name) : findUser(cluster, name), TO_CHANGE_USERS);
   if (mustBeNew && before !== null) throw userExists(name);
   const credentials = SCRAM_MECHANISMS.map(({ name: mechanism, iterationsMin }) => ({
     mechanism,
@@ -94,7 +94,7 @@ export async function setPassword(
 
 /** Deletes all credentials of a user. Its ACLs and quotas stay. */
 export async function deleteUser(cluster: ClusterClient, name: string): Promise<{ name: string }> {
-  await existingUser(cluster, name);
+  await beforeChange(existingUser(cluster, name), TO_CHANGE_USERS);
   // The broker may not know the newest credential yet, so each mechanism is named.
   const changes = SCRAM_MECHANISMS.toReversed().map(({ type }) => ({ name, mechanism: type }));
   const last = await sendCredentialChanges(changes, async (deletions, isAtomic) => {
@@ -119,8 +119,8 @@ async function checkGone(cluster: ClusterClient, name: string): Promise<void> {
   }
   throw new AdminError(
     'unavailable',
-    `a broker still admits user ${name}; its metadata is old, or the controller has forgotten the user. ` +
-      'If "millrace user list" keeps showing the user, store it with "millrace admin set-passwords", and delete it again',
+    `a broker still admits user ${name}; its metadata is old, the controller has forgotten the user, or somebody has created it again. ` +
+      'If nobody has, and "millrace user list" keeps showing the user, store it with "millrace admin set-passwords", and delete it again',
   );
 }
 
@@ -146,3 +146,5 @@ const HALF_DONE =
   'only one mechanism may get the new password, so run "millrace user set-password NAME" if the user exists';
 const DESCRIBE_USERS = { request: describeUserScramCredentialsRequest, response: describeUserScramCredentialsResponse };
 const ALTER_USERS = { request: alterUserScramCredentialsRequest, response: alterUserScramCredentialsResponse };
+
+export const TO_CHANGE_USERS = 'Alter on the cluster';

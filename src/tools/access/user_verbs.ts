@@ -1,7 +1,15 @@
 import type { Command } from 'commander';
 import { beforeChange } from '../../admin/admin_error.ts';
 import type { ScramUser } from '../../admin/shapes/users.ts';
-import { deleteUser, existingUser, findUser, listUsers, setPassword, userExists } from '../../admin/users.ts';
+import {
+  deleteUser,
+  existingUser,
+  findUser,
+  listUsers,
+  setPassword,
+  TO_CHANGE_USERS,
+  userExists,
+} from '../../admin/users.ts';
 import { quotedIfPadded, visibleText } from '../../base/visible_text.ts';
 import { addClientOptions, type ParsedClientOptions } from '../common/client_arguments.ts';
 import { addYesOption, withCluster } from '../common/cluster_command.ts';
@@ -23,7 +31,7 @@ export function addUserVerbs(noun: Command, context: CommandContext): void {
   const create = noun.command('create <name>').description('create a user for SCRAM-SHA-256 and SCRAM-SHA-512');
   addPasswordOptions(create).action((name: string, options: Options) =>
     withCluster(options, context, async (cluster, { output }) => {
-      if ((await beforeChange(findUser(cluster, name), PERMISSION)) !== null) throw userExists(name);
+      if ((await beforeChange(findUser(cluster, name), TO_CHANGE_USERS)) !== null) throw userExists(name);
       const password = await readPassword(options.passwordFile, output);
       const facts = await setPassword(cluster, name, password, { mustBeNew: true });
       return { text: `Created user ${visibleText(name)}.\n`, facts, warnings: facts.warnings };
@@ -34,7 +42,7 @@ export function addUserVerbs(noun: Command, context: CommandContext): void {
   replace.addHelpText('after', REPLACE_HELP);
   addPasswordOptions(replace).action((name: string, options: Options) =>
     withCluster(options, context, async (cluster, { output }) => {
-      await beforeChange(existingUser(cluster, name), PERMISSION);
+      await beforeChange(existingUser(cluster, name), TO_CHANGE_USERS);
       const password = await readPassword(options.passwordFile, output);
       const facts = await setPassword(cluster, name, password, { mustExist: true });
       return { text: `The password of ${visibleText(name)} is set.\n`, facts, warnings: facts.warnings };
@@ -44,7 +52,7 @@ export function addUserVerbs(noun: Command, context: CommandContext): void {
   const remove = noun.command('delete <name>').description('delete a user, but not its ACLs and quotas');
   addClientOptions(addYesOption(remove)).action((name: string, options: Options) =>
     withCluster(options, context, async (cluster, session) => {
-      await beforeChange(existingUser(cluster, name), PERMISSION);
+      await beforeChange(existingUser(cluster, name), TO_CHANGE_USERS);
       if (cluster.options.link.login?.user === name) session.output.complain(warningText(OWN_USER));
       await session.confirm(`Delete user ${name}, who then cannot log in with a password?`);
       return {
@@ -69,7 +77,6 @@ function addPasswordOptions(verb: Command): Command {
 }
 
 const OWN_USER = 'you are logged in as this user; without another login, you cannot undo its deletion';
-const PERMISSION = 'Alter on the cluster';
 const PASSWORD_ADVICE = 'the command asks for the password, or reads it from standard input or --password-file';
 
 const COLUMNS: readonly Column<ScramUser>[] = [
