@@ -15,7 +15,7 @@ import { denial, may, mayOnCluster } from './denials.ts';
 import type { ApiHandler, ApiHost } from './host.ts';
 import { PartitionDescriptions, type DescribedPartition } from './partition_descriptions.ts';
 import { ReachableBrokers } from './reachable_brokers.ts';
-import { isFromJava, type Request } from './request.ts';
+import type { Request } from './request.ts';
 import { respondInSteps, listOf } from './stepped_response.ts';
 
 type ElementOf<L> = L extends List<infer Element> ? Element : never;
@@ -105,19 +105,14 @@ export class MetadataHandler implements ApiHandler {
 
   /** A single id makes this a request by id. Names are ignored then; some clients leave them empty. */
   #identified(asked: ReadonlySet<string>, view: View): List<TopicResponse> {
-    const { request, host } = view;
-    const errorOf = (topic: TopicImage | undefined): ErrorCode =>
-      topic === undefined
-        ? ErrorCode.UNKNOWN_TOPIC_ID
-        : denial(request, host, Operation.Describe, Resource.Topic, topic.name);
-    // A topic without a name ends the metadata updates of Java's consumer. Its admin client takes a missing topic as unknown.
-    const ids = [...asked].filter((id) => !isFromJava(request) || errorOf(host.image.topicById(id)) === ErrorCode.NONE);
+    const ids = [...asked];
     return listOf(ids.length, (index) => {
       const id = ids[index]!;
-      const topic = host.image.topicById(id);
-      const errorCode = errorOf(topic);
+      const topic = view.host.image.topicById(id);
+      if (topic === undefined) return unknown(null, id, ErrorCode.UNKNOWN_TOPIC_ID);
       // The name stays secret from a client that knows only the id.
-      return errorCode === ErrorCode.NONE ? this.#known(topic!, view) : unknown(null, id, errorCode);
+      const errorCode = denial(view.request, view.host, Operation.Describe, Resource.Topic, topic.name);
+      return errorCode === ErrorCode.NONE ? this.#known(topic, view) : unknown(null, id, errorCode);
     });
   }
 

@@ -298,11 +298,6 @@ suite('topics in Metadata', () => {
     assert.deepEqual(answer([...both, orders], { topics }).topics, told);
   });
 
-  test("Java's client gets no topic without a name", () => {
-    const topics = [1, 7].map((number) => ({ name: null, topicId: topicId(number) }));
-    assert.deepEqual(answer([...both, orders], { topics, software: 'apache-kafka-java' }).topics, [ofOrders]);
-  });
-
   test('ids are refused before version 12', () => {
     const byId = [{ name: 'orders', topicId: topicId(1) }];
     const byNoName = [{ name: null, topicId: ZERO_UUID }];
