@@ -29,6 +29,8 @@ export async function planReset(cluster: ClusterClient, request: ResetRequest): 
       `${groupPhrase(source.id)} has members, so its offsets can still move; to take over from them, stop them and plan this reset again`,
     );
   }
+  const copiesRepartition = to.kind === 'group' && plan.offsets.some(({ topic }) => isRepartitionTopic(to.id, topic));
+  if (source?.type === 'streams' || copiesRepartition) plan.warnings.push(STATE_NOT_COPIED);
   // A copy that lacks the pending offsets of its source reads the records of that transaction again.
   for (const group of new Set([id, to.kind === 'group' ? to.id : id])) {
     plan.warnings.push(...(await pendingWarnings(cluster, group, plan.offsets)));
@@ -231,3 +233,5 @@ export function partitionsOfChoices(
 
 const STATE_STAYS =
   'this leaves the state of the streams application as it is, so records that it reads again count again';
+const STATE_NOT_COPIED =
+  'a streams application with another id starts with an empty state, and never processes what waits in the repartition topics of the former one';

@@ -121,7 +121,15 @@ test('a plan for a streams group warns that the state of the application stays',
   match((await planReset(cluster, { id: 'g', to: { kind: 'earliest' } })).warnings.join(), /count again/);
 });
 
-test('so does a plan for a classic group that reads a repartition topic of its own', async () => {
+test('a copy of the offsets of a streams application warns that its state is not copied', async () => {
+  const plan = await planReset(clusterOf(5n, -1, 'other-counts-repartition'), {
+    id: 'g',
+    to: { kind: 'group', id: 'other' },
+  });
+  match(plan.warnings.join(), /starts with an empty state/);
+});
+
+test('a plan for a classic group that reads a repartition topic of its own warns of its state too', async () => {
   const cluster = clusterOf(5n, -1, 'g-counts-repartition');
   match((await planReset(cluster, { id: 'g', to: { kind: 'earliest' } })).warnings.join(), /count again/);
 });

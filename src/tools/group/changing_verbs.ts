@@ -126,6 +126,7 @@ export function addDelete(noun: Command, context: CommandContext): void {
         }
         const offsets = await committedOffsets(cluster, id);
         effect += `Group ${visibleText(id)} has ${countText(offsets.length, 'offset')}.\n`;
+        if (type === 'streams') effect += warningText(STATE_REMAINS);
         effect += (await pendingWarnings(cluster, id, offsets)).map(warningText).join('');
       }
       if (isPartial) effect += 'Any offsets in topics that you may not describe are deleted too.\n';
@@ -234,3 +235,7 @@ Examples:
   millrace group reset billing --to-time 2026-03-01T08:00Z --dry-run
   millrace group reset billing --topic orders:3 --shift-by 1
   millrace group reset billing-v2 --to-group billing --yes`;
+
+const STATE_REMAINS =
+  'the internal topics of the streams application stay, so records that it reads again count again; ' +
+  'kafka-streams-groups.sh --delete --delete-all-internal-topics deletes them with the group';
