@@ -64,9 +64,13 @@ export async function setPassword(
   const bytes = new TextEncoder().encode(withinLimit(password, 'the password'));
   const before = await beforeChange(mustExist ? existingUser(cluster, name) : findUser(cluster, name), TO_CHANGE_USERS);
   if (mustBeNew && before !== null) throw userExists(name);
+  const present = before?.credentials ?? [];
+  // A guesser would use the cheapest verifier, so an added one is as strong as the others.
+  const iterationsOfOthers = present.map(({ iterations }) => iterations);
   const credentials = SCRAM_MECHANISMS.map(({ name: mechanism, iterationsMin }) => ({
     mechanism,
-    iterations: before?.credentials.find((one) => one.mechanism === mechanism)?.iterations ?? iterationsMin,
+    iterations:
+      present.find((one) => one.mechanism === mechanism)?.iterations ?? Math.max(iterationsMin, ...iterationsOfOthers),
   }));
   const changes = SCRAM_MECHANISMS.map((scram, at) => ({
     ...saltPassword(createDigests(), scram, bytes, newSalt(createEntropy()), credentials[at]!.iterations),

@@ -28,6 +28,19 @@ test('a doubtful name or password is stored with a warning', async () => {
   equal(await warningsOf('alice', 'secret'), '');
 });
 
+test('a mechanism that a new password adds gets as many iterations as the other', async () => {
+  const responses = [
+    [{ errorCode: 0, user: 'alice', credentialInfos: [{ mechanism: 1, iterations: 8192 }] }],
+    [{ errorCode: 0 }],
+  ];
+  const cluster = { askAny: () => ({ errorCode: 0, results: responses.shift() }) };
+  const { credentials } = await setPassword(cluster as never, 'alice', 'secret');
+  deepEqual(
+    credentials.map(({ iterations }) => iterations),
+    [8192, 8192],
+  );
+});
+
 test('a new password does not bring back a deleted user', async () => {
   const cluster = { askAny: () => ({ errorCode: 0, results: [] }) };
   await rejects(setPassword(cluster as never, 'alice', 'secret', { mustExist: true }), /alice does not exist/);
