@@ -78,9 +78,13 @@ export function resetAdministrator(
     output.complain(`millrace: ${typeof files === 'string' ? visibleText(files) : NO_ADDRESS}\n`);
     return Promise.resolve(FAILED);
   }
+  const cipherSuites = typeof resolved === 'string' ? [] : resolved.values.list('ssl.cipher.suites');
   return printResult({ servers, commandConfig: null, output: options.output }, output, async (settings) => {
     const password = newPassword(createEntropy());
-    const problem = await setPasswords({ ...settings, link: linkOfNode(files) }, new Map([[ADMINISTRATOR, password]]));
+    const problem = await setPasswords(
+      { ...settings, link: linkOfNode(files, cipherSuites) },
+      new Map([[ADMINISTRATOR, password]]),
+    );
     // A server only closes the connection on an expired certificate, which looks like a wrong address.
     if (problem !== null && (files.read()?.leftMs ?? Infinity) <= 0) return `${files.nodePath} ${HAS_EXPIRED}`;
     const note = `This is the new password of the user ${ADMINISTRATOR}. It is not shown again.\n`;
@@ -88,7 +92,7 @@ export function resetAdministrator(
   });
 }
 
-function linkOfNode({ nodePath, authorityPath }: CertificateFiles): Link {
+function linkOfNode({ nodePath, authorityPath }: CertificateFiles, cipherSuites: readonly string[]): Link {
   return {
     tls: {
       keys: { path: nodePath, type: 'PEM', password: null, keyPassword: null },
@@ -97,7 +101,7 @@ function linkOfNode({ nodePath, authorityPath }: CertificateFiles): Link {
       checksHostName: true,
       pins: [],
       protocols: ['TLSv1.2', 'TLSv1.3'],
-      cipherSuites: [],
+      cipherSuites,
     },
     login: { mechanism: NODE_MECHANISM, begin: externalClient() },
   };
