@@ -7,7 +7,8 @@ import { channelBindingOf } from './request.ts';
 /**
  * IssueCertificate (20010), versions 0 to 0: a node without the cluster secret asks for its certificate.
  *
- * Decoded on the receiving shard. Answered by this node alone. It needs no login, because it has a proof of its own.
+ * Decoded on the receiving shard. Answered by this node, once a majority of the voters has confirmed the grant.
+ * It needs no login, because it has a proof of its own.
  *
  *     served by  control, forwarded
  *     bound      the frame

@@ -309,5 +309,5 @@ const OF_OTHER_NODE =
 const DAMAGED =
   'a certificate file of this node is damaged or cannot be read; restore it, or start the node once with millrace.cluster.secret';
 const NO_CREDENTIALS =
-  'With millrace.secure, a node that has no certificate needs millrace.cluster.secret for one start. Only a new node can have ' +
-  'millrace.join.token instead.';
+  'With millrace.secure, a node that has no certificate needs millrace.cluster.secret. Seeds keep it, and other nodes need it for ' +
+  "one start. For a new cluster, make one with 'openssl rand -base64 32'. Only a new node can have millrace.join.token instead.";

@@ -357,7 +357,7 @@ const MAYBE_STORED = new Set<number>([
 ]);
 const NOT_YET_CREATED = new Set<number>([ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.LEADER_NOT_AVAILABLE]);
 const NOT_CREATED =
-  "was not created; auto.create.topics.enable may be off, or no controller may be active; try 'millrace topic create'";
+  "was not created; auto.create.topics.enable may be off, a quota may be used up, or no controller may be active; try 'millrace topic create'";
 const THROTTLED =
   'a quota slows this producer down; to send faster, ask for a higher producer_byte_rate or request_percentage';
 const CREATION_MS_MAX = 3000;

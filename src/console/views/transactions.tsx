@@ -143,7 +143,10 @@ function AbortHanging({ topic, partition, startOffset }: HangingTransaction): VN
       run={() => send('POST', '/transactions/hanging/abort', { topic, partition, startOffset })}
       done="Aborted the transaction"
     >
-      <p>Its records in this partition will never be committed. Consumers can then read past offset {startOffset}.</p>
+      <p>
+        Its records in this partition will never be committed. It then no longer holds up consumers at offset{' '}
+        {startOffset}.
+      </p>
       <p>A transaction also seems to hang if you may not describe its transactional id.</p>
       <p>
         It may be committed in other partitions, if its marker was lost or Apache Kafka has skipped it. After a loss of

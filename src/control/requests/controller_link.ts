@@ -385,7 +385,7 @@ const SMALL_REQUEST_BYTES_MAX = 64 * 1024;
 const MOVE_CONNECTIONS_MAX = 8;
 /**
  * Each line has its own order. So the revocation of an ACL or a password waits neither until hundreds of topics are created,
- * nor behind requests for tokens, which any user may send.
+ * nor behind requests for tokens, which any user may send. Requests that the controller will deny still share its line.
  */
 type Line = 'access' | 'tokens' | 'other';
 const LINES: ReadonlyMap<number, Line> = new Map([

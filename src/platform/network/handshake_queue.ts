@@ -37,6 +37,7 @@ export class HandshakeQueue {
     }
     awaitFirstRecord(raw, this.#foreign, (isTls, bytes) => {
       if (beginsWithProxyHeader(bytes)) return refuse(PROXY_HEADER);
+      if (bytes[0] === ALERT_RECORD) return refuse('the client has given up before the handshake; see its log');
       if (!isTls) return refuse('the client does not use TLS; its security.protocol must be SSL or SASL_SSL');
       this.#waiting.set(raw, begin);
       this.#beginSome();
@@ -75,3 +76,4 @@ const HANDSHAKES_A_ROUND = 2;
 const SLOW_MAX = 64;
 /** A thread gets through this many in a few seconds, so a crowd of real clients loses little. */
 const UNFINISHED_MAX = 2048;
+const ALERT_RECORD = 0x15;

@@ -58,7 +58,7 @@ export class CertificateFiles {
       this.#replace(this.nodePath, key + certificate);
       return null;
     } catch (error) {
-      return `cannot write ${this.nodePath}: ${(error as Error).message}`;
+      return `cannot write ${this.nodePath} or ${this.authorityPath}: ${(error as Error).message}`;
     }
   }
 

@@ -36,7 +36,9 @@ export function planToken(
   if (description.length > DESCRIPTION_MAX) {
     return `The description has ${description.length} characters, and at most ${DESCRIPTION_MAX} are allowed.`;
   }
-  if (image.tokens.size >= TOKENS_MAX) return `There are ${TOKENS_MAX} tokens already. Revoke some of them first.`;
+  if (image.tokens.size >= TOKENS_MAX) {
+    return `There are ${TOKENS_MAX} tokens already. Revoke some, or wait: one that has expired counts for a further day.`;
+  }
   if (Math.max(chosen.verifier.length, chosen.salt.length, chosen.saltedVerifier.length) > VERIFIER_BYTES_MAX) {
     return 'The verifier of the token is malformed.';
   }

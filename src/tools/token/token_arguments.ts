@@ -54,7 +54,7 @@ export function addTokenVerbs(token: Command, run: (request: TokenRequest) => Pr
     .description('create a token and print it')
     .option(
       '--ttl <duration>',
-      'how long the token is valid, such as 30m, 12h or 7d (default: 24h)',
+      'how long the token is valid, such as 30m, 12h or 7d, and at most 365d (default: 24h)',
       throwing(parseTime),
     )
     .option('--reusable', 'let several nodes join with it')
@@ -105,6 +105,7 @@ const UNITS_MS: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_60
 /** Returns a duration in milliseconds. */
 function parseTime(text: string): number | WrongArgument {
   const [, count, unit = ''] = /^(\d{1,6})([smhd])$/.exec(text) ?? [];
-  const wrong = new WrongArgument('It must be a number from 1 to 999999 with a unit: 30m, 12h or 7d.');
-  return count === undefined || Number(count) === 0 ? wrong : Number(count) * UNITS_MS[unit]!;
+  const wrong = new WrongArgument('It must be a number with a unit, such as 30m, 12h or 7d, and at most 365d.');
+  const durationMs = Number(count) * UNITS_MS[unit]!;
+  return durationMs > 0 && durationMs <= 365 * DAY_MS ? durationMs : wrong;
 }

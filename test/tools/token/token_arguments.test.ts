@@ -45,7 +45,13 @@ test('the commands about tokens are read with their options', async () => {
 
 test('wrong options are refused with 2', async () => {
   const votingBroker = 'token create --role broker --voter-directory bdZd3u_BTRuI7DXw33ZEeA';
-  for (const line of ['token create --ttl 3', 'token create --role chef', 'token revoke', votingBroker]) {
+  for (const line of [
+    'token create --ttl 3',
+    'token create --ttl 366d',
+    'token create --role chef',
+    'token revoke',
+    votingBroker,
+  ]) {
     const { asked, request, complained } = await read(line);
     equal(asked, null);
     deepEqual(request, { kind: 'end', exitCode: 2 }, line);
