@@ -221,6 +221,11 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
     return this.#isKnown;
   }
 
+  /** Whether `image` has the features of a new cluster, and so its first users. Until then, correct passwords would be refused. */
+  get hasFirstRecords(): boolean {
+    return this.#isKnown && this.image.features.levels.size > 0;
+  }
+
   /** Who leads the quorum, as this node knows. */
   get leadership(): Leadership {
     return this.#member!.leadership;

@@ -254,7 +254,7 @@ export class ControlThread implements ChannelHandler {
 
   /** Waits for the quorum, which may take as long as the other controllers need. */
   #join(nowMs: number): void {
-    if (this.#metadata.isKnown) {
+    if (this.#metadata.hasFirstRecords) {
       this.#logs.open();
       this.#phase = 'opening';
       return;
@@ -323,7 +323,7 @@ export class ControlThread implements ChannelHandler {
     if (this.#phase === 'awaiting quorum') this.#join(nowMs);
     // The registration has its own limits.
     if (this.#phase === 'registering') startDeadline.progressed();
-    if (this.#phase === 'opening' && this.#mayListen) this.#listen();
+    if (this.#phase === 'opening' && this.#metadata.opening.size === 0) this.#listen();
     if (this.#phase === 'electing' && leaderships.count === 0) this.#becomeReady();
     if (this.#stopAsked && MAY_STOP.has(this.#phase)) this.#prepareStop(nowMs);
     if (this.#hearsBrokers) brokerWatch.tick(nowMs);
@@ -406,11 +406,6 @@ export class ControlThread implements ChannelHandler {
     const header = nodeCall(kind, { apiVersion: kind.request.maxVersion, forwarding: 'once' });
     askWith(this.#calls, CONTROL, header, body, () => answered());
   };
-
-  /** A new cluster stores its users with its features. Until then, a listener would refuse correct passwords. */
-  get #mayListen(): boolean {
-    return this.#metadata.opening.size === 0 && this.#metadata.image.features.levels.size > 0;
-  }
 
   #listen(): void {
     this.#phase = 'listening';

@@ -207,7 +207,7 @@ export class OwnCondition {
 
   #describeStart(phase: NodePhase, logs: number, remainingLogs: number): string {
     if (phase === 'stopping') return 'stopping';
-    if (!this.#foundation.metadata.isKnown) return this.#describeQuorumWait();
+    if (!this.#foundation.metadata.hasFirstRecords) return this.#describeQuorumWait();
     if (remainingLogs > 0) {
       const percent = Math.floor((100 * (logs - remainingLogs)) / logs);
       const done = `${logs - remainingLogs} of ${counted(logs, 'log')} (${percent} %)`;
