@@ -163,7 +163,7 @@ export class ConsumerGroups {
     this.#expressions.stop();
   }
 
-  /** Comes before the group is created or converted, so that a bad request changes nothing. */
+  /** Comes before the group is created or converted, so that an invalid request changes nothing. Sizes are checked later. */
   #check(request: Heartbeat, client: Client): Rejection | null {
     const { cluster, groups, warnings } = this.#options;
     const invalid = checkHeartbeat(request, client, cluster);
