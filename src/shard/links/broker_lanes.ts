@@ -6,8 +6,9 @@ import type { LinkOptions } from './link_options.ts';
 /** A request without a response. */
 interface Sent {
   readonly sentMs: number;
-  /** The process of the broker, as far as the metadata knew it. */
+  /** The process of the broker, as far as the metadata knew it. A new process listens before it registers. */
   readonly incarnationId: string;
+  readonly survivesRestart: boolean;
 }
 
 /**
@@ -57,6 +58,8 @@ export class BrokerLanes {
   /**
    * Sends a request to a broker for which `hasAddress` is true. `answered` is called once, in a later event, unless
    * `close` is called before. Returns a function that gives the request up, and so frees its lane.
+   *
+   * @param survivesRestart whether to wait on if the broker restarts, because the request may have gone to the new process
    */
   send<Request extends Fields, Response extends Fields>(
     broker: number,
@@ -64,14 +67,16 @@ export class BrokerLanes {
     body: Encodable<Message<Request>>,
     nowMs: number,
     answered: (outcome: PeerResponse<Response> | PeerFailure) => void,
+    survivesRestart = false,
   ): () => void {
     const lanes = this.#sent.get(broker) ?? new Array<Sent | null>(LANES_MAX).fill(null);
     this.#sent.set(broker, lanes);
     const lane = lanes.indexOf(null);
     const client = (this.#clients[lane] ??= this.#createClient());
-    const sent = { sentMs: nowMs, incarnationId: this.#options.image.cluster.brokers.get(broker)!.incarnationId };
+    const { incarnationId } = this.#options.image.cluster.brokers.get(broker)!;
+    const sent = { sentMs: nowMs, incarnationId, survivesRestart };
     lanes[lane] = sent;
-    client.setAddress(broker, endpointOf(broker, this.#options)!, sent.incarnationId);
+    client.setAddress(broker, endpointOf(broker, this.#options)!, incarnationId);
     client.send(broker, api, body, (outcome) => {
       lanes[lane] = null;
       answered(outcome);
@@ -96,7 +101,7 @@ export class BrokerLanes {
     for (const [broker, lanes] of this.#sent) {
       const incarnationId = this.#options.image.cluster.brokers.get(broker)?.incarnationId;
       for (const [lane, sent] of lanes.entries()) {
-        if (sent !== null && sent.incarnationId !== incarnationId) {
+        if (sent !== null && !sent.survivesRestart && sent.incarnationId !== incarnationId) {
           this.#clients[lane]!.abandon(broker, 'it has restarted');
         }
       }

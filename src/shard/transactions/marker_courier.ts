@@ -5,6 +5,7 @@ import { clientCall, type CallHeader } from '../../calls/call_header.ts';
 import { Call } from '../../calls/table.ts';
 import { askWith } from '../../calls/thread_calls.ts';
 import { brokerClient } from '../../client/node_clients.ts';
+import type { PeerFailure } from '../../client/peer_request.ts';
 import type { MarkerSender, PendingMarkers } from '../../coordinator/transaction/marker_sender.ts';
 import type { Marker } from '../../log/transaction_marker.ts';
 import type { TopicPartitions } from '../../partition/transaction_verifier.ts';
@@ -139,8 +140,7 @@ export class MarkerCourier implements MarkerSender {
       if (place === this.#due) return;
       const slot = image.topicByName(topic)?.slotOf(partition) ?? -1;
       if (slot === delivery.slot && (slot < 0 || memory.columns.versionOf(slot) === delivery.version)) return;
-      // The old protocol keeps the epoch. If the leader or the topic returned, a late request could end the next transaction.
-      if (attempt !== null && delivery.transaction.marker().transactionVersion < 2) return;
+      if (attempt !== null && mustBeAwaited(delivery.transaction.marker())) return;
       if (attempt !== null && slot >= 0) {
         // A call is answered soon. And as long as no other broker leads, a second request would only be a duplicate.
         const leader = memory.columns.leaderOf(slot);
@@ -223,11 +223,20 @@ export class MarkerCourier implements MarkerSender {
   }
 
   #request(broker: number, attempt: Attempt, lanes: BrokerLanes): void {
-    attempt.abandon = lanes.send(broker, Call.WriteTxnMarkers, attempt.request, attempt.sentMs, (outcome) => {
+    const { request, sentMs } = attempt;
+    const answered = (outcome: { response: WriteTxnMarkersResponse } | PeerFailure): void => {
       if (!('failure' in outcome)) return this.#ended(attempt, outcome.response);
       if (outcome.failure === 'timed-out') for (const track of this.#tracks) track.lanes.closeIdle(broker);
       this.#ended(attempt, obstacleOfFailure(outcome));
-    });
+    };
+    attempt.abandon = lanes.send(
+      broker,
+      Call.WriteTxnMarkers,
+      request,
+      sentMs,
+      answered,
+      request.markers.some(mustBeAwaited),
+    );
   }
 
   /** An answer can come while a log is being written, when no coordinator may append to it. So it waits for the next turn. */
@@ -298,6 +307,11 @@ export class MarkerCourier implements MarkerSender {
   }
 }
 
+/** The old protocol keeps the epoch, so a marker that is given up and arrives late could end the producer's next transaction. */
+function mustBeAwaited({ transactionVersion }: Pick<Marker, 'transactionVersion'>): boolean {
+  return transactionVersion < 2;
+}
+
 function queueOf(queues: Map<number, LinkedList<Delivery>>, key: number): LinkedList<Delivery> {
   let queue = queues.get(key);
   if (queue === undefined) queues.set(key, (queue = new LinkedList()));
@@ -310,10 +324,7 @@ function nextMsOf({ toBrokers, lanes }: Track): number {
   return nextMs;
 }
 
-/**
- * A request that is given up may still be executed, and with the old protocol its marker could end the producer's next
- * transaction. So the timeout is longer than the 30 s for which Apache Kafka waits for its followers.
- */
+/** Because of `mustBeAwaited`, the timeout is longer than the 30 s for which Apache Kafka waits for its followers. */
 const CLIENT_LIMITS = { requestTimeoutMs: 35_000, retryBackoffMs: 20 };
 const ROUTED_A_TURN = 4096;
 const BACKOFF_MS_MIN = 4;

@@ -139,6 +139,20 @@ test('a marker of the old protocol waits for its response although its topic is 
   assert.equal(transaction.done, 1);
 });
 
+test('a marker of the old protocol waits for its response although its broker registers anew', () => {
+  const shard = new LinkedShard();
+  const { markers } = shard.broker(2);
+  shard.topic('t', [2]);
+  const transaction = end(shard, 7, [0], 0);
+  shard.pass(50);
+  shard.register(2, 'second');
+  shard.pass(20_000);
+  assert.deepEqual([markers.length, transaction.done], [1, 0]);
+  respond(markers[0]!);
+  shard.pass(50);
+  assert.equal(transaction.done, 1);
+});
+
 test('a request to a broker that has restarted is repeated at once', () => {
   const shard = new LinkedShard();
   const { markers } = shard.broker(2);
