@@ -6,9 +6,11 @@ import { test } from 'node:test';
 import { AdminError } from '../../../src/admin/admin_error.ts';
 import { configChange } from '../../../src/admin/shapes/configs.ts';
 import { recordCopy } from '../../../src/admin/shapes/records.ts';
+import { deletedRecords, recordDeletion } from '../../../src/admin/shapes/topics.ts';
 import { QUICK_MS } from '../../../src/http/api/api_server.ts';
 import { ANSWER_MS_MAX, BODY_BYTES_MAX, RESPONSE_BYTES_MAX, STREAMS_MAX } from '../../../src/http/api/calls.ts';
 import { HEARTBEAT_MS } from '../../../src/http/api/event_stream.ts';
+import { jsonSchemaOf } from '../../../src/http/api/inputs.ts';
 import { route, type ApiCall } from '../../../src/http/api/route.ts';
 import { get } from '../http_client.ts';
 import { BARE, smallApi } from './small_api.ts';
@@ -223,6 +225,12 @@ test('the description has each parameter in its place', async (t) => {
   ]);
   match(JSON.stringify(post!['requestBody']), /"properties":{"password".*"required":\[\]/);
   deepEqual(Object.keys(paths['/session']!), ['get', 'post', 'delete']);
+});
+
+test('the description gives each number 64 bits', () => {
+  const described = JSON.stringify([jsonSchemaOf(recordDeletion, 'input'), jsonSchemaOf(deletedRecords, 'output')]);
+  match(described, /"offset":{"type":"integer",[^}]*"format":"int64"}/);
+  match(described, /"endOffset":{"type":"number","format":"double"}/);
 });
 
 test('a response counts against its user until it is read', async (t) => {
