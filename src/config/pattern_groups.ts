@@ -5,7 +5,7 @@
  * thread has compiled before. On Node 26.10, `(?i:b|a)` can miss an `A`, and `(?i:b?)a?` can match it.
  */
 export function hasGroupWithFlags({ source }: RegExp): boolean {
-  return /\(\?[-ims]/.test(source.replace(/\\.|\[(?:\\.|[^\\\]])*\]/g, '.'));
+  return /\(\?[-ims]/.test(source.replace(ESCAPES_AND_CLASSES, '.'));
 }
 
 /**
@@ -35,8 +35,17 @@ export function skipsEmptyRound({ source }: RegExp): boolean {
     if (!GREEDY.test(quantifier)) return false;
     const once = `^(?:${alternatives.join('|')})`;
     const matchOf = (pattern: string, run: string) => new RegExp(pattern, 'u').exec(run)?.[0];
-    return RUNS.some((run) => matchOf(once, run) === '' && matchOf(`${once}?`, run) !== '');
+    return (
+      RUNS.some((run) => matchOf(once, run) === '' && matchOf(`${once}?`, run) !== '') || mayPreferNothing(alternatives)
+    );
   });
+}
+
+/** Goes by the structure, for groups that match none of `RUNS`: it can be empty, and has a choice that tries the shorter way first. */
+function mayPreferNothing(alternatives: readonly string[]): boolean {
+  const canBeEmpty = (one: string): boolean => new RegExp(`^(?:${one})$`, 'u').test('');
+  const isLazy = /[?*+}]\?|[(:|]\|/.test(alternatives.join('|').replace(ESCAPES_AND_CLASSES, '.'));
+  return alternatives.slice(0, -1).some(canBeEmpty) || (isLazy && canBeEmpty(alternatives.at(-1)!));
 }
 
 /**
@@ -108,6 +117,7 @@ function isAmbiguous(alternatives: readonly string[]): boolean {
 
 /** An escape, a class, the opening of a group, its end with a quantifier, or any other character. */
 const TOKENS = /\\.|\[(?:\\.|[^\\\]])*\]|\((?:\?(?:<?[=!]|.*?[:>]))?|\)((?:[?*+]|\{[\d,]+\})\??)?|[^]/g;
+const ESCAPES_AND_CLASSES = /\\.|\[(?:\\.|[^\\\]])*\]/g;
 const MANY_ROUNDS = /^(?:[*+]|\{\d+,(?:\d\d+)?\})/;
 /** A quantifier that tries one more round before it goes on. */
 const GREEDY = /^[?*+]$|,\d*\}$/;
