@@ -48,7 +48,7 @@ export class AuditLog {
     this.#counts?.denied();
     this.#write('an operation was denied', {
       audit: 'denied',
-      user,
+      user: shortened(user, USER_LENGTH_MAX),
       address,
       operation,
       resource: shortened(resource),
@@ -84,6 +84,8 @@ export class AuditLog {
   }
 }
 
+/** Enough for the subject of a certificate. Much longer lines would have the same hash in `#written`. */
+const USER_LENGTH_MAX = 2000;
 const WINDOW_MS = 10_000;
 /** Different lines in a window. A shard has one `AuditLog` for denials, and another for logins. */
 const LINES_MAX = 1000;

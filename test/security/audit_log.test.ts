@@ -70,3 +70,9 @@ test('the names that a client chooses are shortened, but not that of any topic',
     [false, true, true, true],
   );
 });
+
+test('a very long principal is shortened', () => {
+  const { lines, audit } = setUp();
+  audit.denied(`User:${'a'.repeat(17_000)}`, '10.0.0.1', 'Read', 'Topic:a');
+  equal(String(lines[0]!['user']).length, 2000);
+});
