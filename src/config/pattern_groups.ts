@@ -44,8 +44,8 @@ export function skipsEmptyRound({ source }: RegExp): boolean {
 /** Goes by the structure, for groups that match none of `RUNS`: it can be empty, and has a choice that tries the shorter way first. */
 function mayPreferNothing(alternatives: readonly string[]): boolean {
   const canBeEmpty = (one: string): boolean => new RegExp(`^(?:${one})$`, 'u').test('');
-  const isLazy = /[?*+}]\?|[(:|]\|/.test(alternatives.join('|').replace(ESCAPES_AND_CLASSES, '.'));
-  return alternatives.slice(0, -1).some(canBeEmpty) || (isLazy && canBeEmpty(alternatives.at(-1)!));
+  const triesShorterFirst = /[?*+}]\?|[(:|]\|/.test(alternatives.join('|').replace(ESCAPES_AND_CLASSES, '.'));
+  return alternatives.slice(0, -1).some(canBeEmpty) || (triesShorterFirst && canBeEmpty(alternatives.at(-1)!));
 }
 
 /**
