@@ -109,6 +109,8 @@ test('the watchdog ends a node whose shard or control is stuck, but not one that
     node.log.lines
       .filter(({ message }) => message.startsWith('a thread has work'))
       .map(({ fields }) => fields['thread']);
+  // A thread that has just blocked on its disk is ahead of the world, and would miss the beginning of the pause.
+  scenario.world.runFor(50);
   node.pause(5000);
   scenario.world.runFor(7000);
   assert.deepEqual([blamed(), node.exits], [[], []]);
