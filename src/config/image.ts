@@ -29,9 +29,11 @@ export function imageRootOf(environment: Readonly<Record<string, string | undefi
 /** Returns the path of the start file that is mounted into the image, or null. An unreadable file is returned too, so that the start fails. */
 export function mountedFileOf(root: string | null, files: Files): string | null {
   if (root === null) return null;
-  const path = `${root}/mnt/shared/config/server.properties`;
+  const path = root + MOUNTED_FILE;
   return exists(path, files) ? path : null;
 }
+
+export const MOUNTED_FILE = '/mnt/shared/config/server.properties';
 
 /**
  * Refuses a file in place of the defaults of Kafka's image. Kafka reads it only if no variable sets a key, so both using and

@@ -41,7 +41,7 @@ export function skipsEmptyRound({ source }: RegExp): boolean {
   });
 }
 
-/** Goes by the structure, for groups that match none of `RUNS`: it can be empty, and has a choice that tries the shorter way first. */
+/** Whether a group can be empty and tries the shorter way first. This also finds groups that match none of `RUNS`. */
 function mayPreferNothing(alternatives: readonly string[]): boolean {
   const canBeEmpty = (one: string): boolean => new RegExp(`^(?:${one})$`, 'u').test('');
   const triesShorterFirst = /[?*+}]\?|[(:|]\|/.test(alternatives.join('|').replace(ESCAPES_AND_CLASSES, '.'));

@@ -10,7 +10,7 @@ import {
   checkDefaultFile,
   checkListenersOfFile,
   imageRootOf,
-  mountedFileOf,
+  MOUNTED_FILE,
 } from './image.ts';
 import { jaasFileOf } from './jaas.ts';
 import { findNodeKey, findTopicConfig, NODE_KEYS } from './keys.ts';
@@ -196,7 +196,7 @@ function mergeLayers(
   for (const entry of preferLowerCase(lines, findings).flatMap(withSecrets)) put(entry);
   const variables = root === null ? entries : ofImage.flatMap(withSecrets);
   // Kafka's image applies the variables only to its mounted file. `--config` stands for a script that ignores them.
-  const isMounted = sources.file !== null && sources.file.path === mountedFileOf(root, sources.secrets);
+  const isMounted = root !== null && sources.file?.path === root + MOUNTED_FILE;
   if (!isMounted) warnOfChangedProtection(variables, merged, findings);
   for (const entry of withStoresOfImage(variables, merged, sources.secrets, root ?? '', findings)) put(entry);
   for (const entry of preferLowerCase(sources.commandLine, findings)) put(entry);

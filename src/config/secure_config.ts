@@ -61,7 +61,7 @@ export function readSecure(values: ConfigValues, findings: Findings): SecureConf
 
 /**
  * Whether a text looks like at least 128 random bits in hexadecimal or base64. No test can prove randomness. This one
- * rejects short texts, repetitions and other characters, but a long phrase with capitals passes.
+ * rejects texts that are short or repetitive, but a long phrase with capitals passes.
  */
 export function isStrongSecret(text: string): boolean {
   const isHexadecimal = /^[0-9a-f]+$/i.test(text) && /\d/.test(text) && /\D/.test(text);

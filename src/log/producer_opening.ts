@@ -61,8 +61,8 @@ export interface ProducerOpeningOptions {
   /** Base offsets of the transaction indexes that were missing, and are placeholders now. */
   readonly placeholders?: readonly number[];
   /**
-   * What snapshots and transaction indexes say of batches from this offset on is not trusted: after a crash, they may describe batches
-   * that are no longer in the log. Infinity after a clean stop.
+   * Snapshots and transaction indexes are trusted only for the batches below this offset. After a crash, they may describe
+   * later batches that are no longer in the log. Infinity after a clean stop.
    */
   readonly trustedBelow: number;
   /** From this offset on, the caller has just checked the CRC of every batch. Infinity if omitted. */
