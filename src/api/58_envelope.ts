@@ -84,9 +84,8 @@ export function putInEnvelope(request: Request, host: Pick<ApiHost, 'beginRespon
   request.apiVersion = 0;
   request.correlationId = request.envelopeId!;
   request.response.clear();
-  const response = request.isForOtherController
-    ? { errorCode: ErrorCode.NOT_CONTROLLER }
-    : { responseData, errorCode: ErrorCode.NONE };
+  const errorCode = request.envelopeError;
+  const response = errorCode === ErrorCode.NONE ? { responseData, errorCode } : { errorCode };
   codecOf(envelopeResponse).encode(host.beginResponse(request), 0, response);
   endFrame(request.response, 0);
 }

@@ -76,7 +76,7 @@ export function forwardedHandler<Q extends Fields, R extends Fields>(call: Forwa
       const reader = host.body(request);
       const received = requests.decode(reader, apiVersion);
       if (received === null || call.isMalformed?.(received) === true) {
-        return host.closeConnection(request, `a malformed ${kind.name} request`);
+        return rejectWhole(request, host, `a malformed ${kind.name} request`);
       }
       const ownResponse = call.refuse?.(received, request, host) ?? null;
       if (ownResponse !== null) return respondInSteps(request, host, kind.response, ownResponse);
@@ -84,7 +84,7 @@ export function forwardedHandler<Q extends Fields, R extends Fields>(call: Forwa
       const onlyThisNode = host.node.isControllerListener(request.origin.listener);
       // The API decides, not the listener, because every user that can log in there may send these to a controller.
       if (apiTable.get(apiKey)!.onClients && isTooLong(received, reader)) {
-        return host.closeConnection(request, `a ${kind.name} request that names too much for one decision; split it`);
+        return rejectWhole(request, host, `a ${kind.name} request that names too much for one decision; split it`);
       }
       if (kind.route !== 'active controller' && !isPermittedHere(request, host)) {
         const denied = refused(call.notDone(received, apiVersion), 'denied', apiKey);
@@ -98,7 +98,9 @@ export function forwardedHandler<Q extends Fields, R extends Fields>(call: Forwa
         const refusal = answer === null ? null : refusalOf(answer);
         if (refusal === 'late') return request.origin.readAhead(awaited(request, host, askAgain));
         const decided = answer === null || refusal !== null ? null : responses.decode(answer, version);
-        request.isForOtherController = kind.route === 'active controller' && hasError(decided, isNotController);
+        if (kind.route === 'active controller' && hasError(decided, isNotController)) {
+          request.envelopeError = ErrorCode.NOT_CONTROLLER;
+        }
         let converted =
           decided === null ? call.notDone(body, apiVersion) : call.convertResponse(decided, body, request, host);
         if (refusal !== null) converted = refused(converted, refusal, apiKey);
@@ -121,6 +123,16 @@ export function forwardedHandler<Q extends Fields, R extends Fields>(call: Forwa
       ask(sender);
     },
   };
+}
+
+/**
+ * Ends the connection of a client whose request cannot be taken. That of a forwarding broker stays, because it carries the requests of
+ * other clients too, and the broker would repeat this one after each disconnect.
+ */
+function rejectWhole(request: Request, host: ApiHost, why: string): void {
+  if (request.envelopeId === null) return host.closeConnection(request, why);
+  request.envelopeError = ErrorCode.INVALID_REQUEST;
+  host.complete(request);
 }
 
 function isNotController(errorCode: number): boolean {

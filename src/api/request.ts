@@ -1,5 +1,6 @@
 import { ByteWriter, type EncodeText } from '../base/bytes.ts';
 import type { Socket } from '../port/network.ts';
+import { ErrorCode } from '../protocol/errors.ts';
 import type { PartitionDetails } from '../protocol/produce_response.ts';
 import type { SegmentRange } from '../log/segment_range.ts';
 import type { ServerLogin } from '../security/sasl/server_login.ts';
@@ -93,10 +94,8 @@ export class Request {
   correlationId = 0;
   /** Correlation id of the Envelope request in which the request came; null if it came without one. */
   envelopeId: number | null = null;
-  /**
-   * True if the response says that another node is the active controller. Matters only for a request in an envelope.
-   */
-  isForOtherController = false;
+  /** If the request came in an envelope, the error that the envelope returns instead of the response. */
+  envelopeError: ErrorCode = ErrorCode.NONE;
   /** The body in the arena: `[bodyStart, bodyEnd)`. Released when `framePlace` is -1. */
   bodyStart = 0;
   bodyEnd = 0;
@@ -165,7 +164,7 @@ export class Request {
     this.framePlace = framePlace;
     this.arrivalMs = arrivalMs;
     this.envelopeId = null;
-    this.isForOtherController = false;
+    this.envelopeError = ErrorCode.NONE;
     this.parts = 0;
     this.frameUsers = 1;
     this.isAway = false;

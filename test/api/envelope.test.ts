@@ -116,10 +116,12 @@ test('an envelope must name the client', () => {
   }
 });
 
-test('a malformed request in an envelope ends the connection', () => {
+test('a malformed request in an envelope is rejected, and the connection of its broker stays', () => {
   const frame = frameOf(createTopicsRequest, 7, 99, { topics: [] });
-  const { shard } = deliver(envelopeOf(frame.subarray(0, -3)));
-  deepEqual([shard.calls.length, shard.rejections], [0, ['a malformed CreateTopics request']]);
+  const { shard, answer } = deliver(envelopeOf(frame.subarray(0, -3)));
+  deepEqual(answer(), { errorCode: ErrorCode.INVALID_REQUEST, responseData: null });
+  deepEqual([shard.calls.length, shard.rejections], [0, []]);
+  shard.assertIdle();
 });
 
 test('the call is made for the client in the envelope, whose address must be one of IPv4 or IPv6', () => {
