@@ -33,19 +33,20 @@ export function repeatsAmbiguously({ source }: RegExp): boolean {
 export function skipsEmptyRound({ source }: RegExp): boolean {
   return quantifiedGroupsOf(source).some(({ alternatives, quantifier }) => {
     if (!GREEDY.test(quantifier)) return false;
-    const once = `^(?:${alternatives.join('|')})`;
-    const matchOf = (pattern: string, run: string) => new RegExp(pattern, 'u').exec(run)?.[0];
-    return (
-      RUNS.some((run) => matchOf(once, run) === '' && matchOf(`${once}?`, run) !== '') || mayPreferNothing(alternatives)
-    );
+    const last = alternatives.at(-1)!;
+    // Without a lazy quantifier or a choice, the empty match comes last.
+    const mayTryShorterFirst = /[?*+}]\?|\|/.test(last.replace(ESCAPES_AND_CLASSES, '.'));
+    return alternatives.slice(0, -1).some(canBeEmpty) || (mayTryShorterFirst && canBeEmpty(last));
   });
 }
 
-/** Whether a group can be empty and tries the shorter way first. This also finds groups that match none of `RUNS`. */
-function mayPreferNothing(alternatives: readonly string[]): boolean {
-  const canBeEmpty = (one: string): boolean => new RegExp(`^(?:${one})$`, 'u').test('');
-  const triesShorterFirst = /[?*+}]\?|[(:|]\|/.test(alternatives.join('|').replace(ESCAPES_AND_CLASSES, '.'));
-  return alternatives.slice(0, -1).some(canBeEmpty) || (triesShorterFirst && canBeEmpty(alternatives.at(-1)!));
+/** Whether a pattern can match nothing at some place of some text. So each assertion is assumed to hold. */
+function canBeEmpty(pattern: string): boolean {
+  const withoutAssertions = pattern.replace(TOKENS, (token) => {
+    if (/^\(\?<?[=!]$/.test(token)) return '(?:|';
+    return /^(?:[$^]|\\[bB])$/.test(token) ? '(?:)' : token;
+  });
+  return new RegExp(`^(?:${withoutAssertions})$`, 'u').test('');
 }
 
 /**

@@ -78,7 +78,8 @@ test('a repetition is accepted if each round must end with its word', () => {
 test('an optional group is refused if only Java would leave it empty', () => {
   const userWith = (start: string) => userOf(`RULE:^${start}CN=(?<n>[^,]+).*$/\${n}/`, 'CN=alice,CN=admin');
   const refused = '(.*?)? (?:.*?)? (?:.*?,?){0,1} (?:|.+)? (?:.??)* (?:.*?){1,3} ((?:[A-Z]+=[a-z]+,)*?)? (|CN=.*,)?';
-  for (const start of refused.split(' ')) {
+  const inContext = String.raw`(?:.*?(?=CN=))? (?:\b|.*,)? (?:(?:^|.*,))* (?:(?:\s*|.*,))?`;
+  for (const start of `${refused} ${inContext}`.split(' ')) {
     assert.match(userWith(start)!, /prefers to match nothing/, start);
   }
   for (const start of String.raw`(.*?) (.*?)?? (?:.*?){2} (?:.*?,)?? (?:O=.*?)? (\s*)? ([a-z]*)?`.split(' ')) {
