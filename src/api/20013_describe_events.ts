@@ -1,8 +1,8 @@
 import { Call } from '../calls/table.ts';
 import { ErrorCode } from '../protocol/errors.ts';
 import { EVENTS_MAX } from '../protocol/schema/millrace/20013_describe_events.ts';
-import { Resource } from '../security/authorizer/operations.ts';
-import { visibleTo } from './denials.ts';
+import { Operation, Resource } from '../security/authorizer/operations.ts';
+import { denial, visibleTo } from './denials.ts';
 import { forwardedHandler, NOT_ANSWERED } from './forwarded_call.ts';
 
 /**
@@ -23,7 +23,8 @@ export const describeEventsHandler = forwardedHandler({
     const isVisible = visibleTo(request, host, Resource.Topic);
     // Otherwise `next` would reveal whether the topic has events.
     if (asked !== null && !isVisible(asked)) {
-      return { ...NOTHING, errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, errorMessage: NEEDS_DESCRIBE };
+      const errorCode = denial(request, host, Operation.Describe, Resource.Topic, asked);
+      return { ...NOTHING, errorCode, errorMessage: NEEDS_DESCRIBE };
     }
     return { ...decided, events: decided.events.filter(({ topic }) => topic === null || isVisible(topic)) };
   },

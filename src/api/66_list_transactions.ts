@@ -6,7 +6,7 @@ import { listTransactionsRequest, listTransactionsResponse } from '../protocol/s
 import { Operation, Resource } from '../security/authorizer/operations.ts';
 import { replicaState, RowPlacement } from '../shared-memory/partition_table.ts';
 import { askAllShards, awaitsCoordinator } from './coordinator_request.ts';
-import { may, mayOnCluster } from './denials.ts';
+import { denial, may, mayOnCluster } from './denials.ts';
 import type { ApiHandler, ApiHost } from './host.ts';
 import type { Request } from './request.ts';
 
@@ -39,12 +39,12 @@ export const listTransactionsHandler: ApiHandler = {
       const codes = lists.map((list) => list?.errorCode ?? ErrorCode.COORDINATOR_NOT_AVAILABLE);
       if (isLoading) codes.push(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS);
       const found = lists.flatMap((list) => list?.transactionStates ?? []);
-      const visible = found.filter(({ transactionalId: id }) =>
-        may(request, host, Operation.Describe, Resource.TransactionalId, id),
+      const { visible = [], hidden = [] } = Object.groupBy(found, ({ transactionalId: id }) =>
+        may(request, host, Operation.Describe, Resource.TransactionalId, id) ? 'visible' : 'hidden',
       );
-      const hidesOwner = body.producerIdFilters.length > 0 && visible.length < found.length;
+      const hidesOwner = body.producerIdFilters.length > 0 && hidden.length > 0;
       if (hidesOwner && MARKER_RIGHTS.some((operation) => mayOnCluster(request, host, operation))) {
-        codes.push(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+        codes.push(denial(request, host, Operation.Describe, Resource.TransactionalId, hidden[0]!.transactionalId));
       }
       const errorCode = codes.find((code) => code !== ErrorCode.NONE) ?? ErrorCode.NONE;
       const complete = errorCode === ErrorCode.NONE ? lists : [];

@@ -84,8 +84,8 @@ export class AuditLog {
   }
 }
 
-/** Enough for the subject of a certificate. Much longer lines would have the same hash in `#written`. */
-const USER_LENGTH_MAX = 2000;
+/** Enough for the subject of a certificate. The log would cut a longer field again. */
+const USER_LENGTH_MAX = 1024;
 const WINDOW_MS = 10_000;
 /** Different lines in a window. A shard has one `AuditLog` for denials, and another for logins. */
 const LINES_MAX = 1000;

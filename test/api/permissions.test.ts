@@ -284,7 +284,9 @@ test('a client that may write markers is not told that a producer with a hidden 
   const begun = admin.ask('InitProducerId', { transactionalId: 'hidden', transactionTimeoutMs: 1000 });
   const body = { stateFilters: [], producerIdFilters: valuesOf(begun, 'producerId'), transactionalIdPattern: null };
   const rejectionsWith = (...grants: Grant[]) => rejectionsOf(node.client(...grants).ask('ListTransactions', body));
-  deepEqual(rejectionsWith('Alter Cluster'), [TRANSACTION]);
+  const operator = node.client('Alter Cluster');
+  deepEqual(rejectionsOf(operator.ask('ListTransactions', body)), [TRANSACTION]);
+  deepEqual(node.denialsOf(operator), ['Describe TransactionalId:hidden']);
   deepEqual(rejectionsWith('Alter Cluster', 'Describe TransactionalId hidden'), []);
   deepEqual(rejectionsWith('Describe Cluster'), []);
 });

@@ -74,5 +74,5 @@ test('the names that a client chooses are shortened, but not that of any topic',
 test('a very long principal is shortened', () => {
   const { lines, audit } = setUp();
   audit.denied(`User:${'a'.repeat(17_000)}`, '10.0.0.1', 'Read', 'Topic:a');
-  equal(String(lines[0]!['user']).length, 2000);
+  equal(String(lines[0]!['user']).length, 1024);
 });
