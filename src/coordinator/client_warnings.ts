@@ -1,3 +1,4 @@
+import { shortened } from '../base/visible_text.ts';
 import type { Clock } from '../port/clock.ts';
 import type { Log, LogFields } from '../port/log.ts';
 
@@ -27,7 +28,7 @@ export class ClientWarnings {
   /** @param origin null if a broker has asked for the client */
   warn(id: string, origin: Origin | null, message: string, fields: LogFields = {}): void {
     const nowMs = this.#clock.monotonicMs();
-    const key = `${message} ${id}`;
+    const key = `${message} ${shortened(id)}`;
     if (nowMs - (this.#loggedMs.get(key) ?? -Infinity) < INTERVAL_MS) return;
     if (this.#loggedMs.size >= LOGGED_MAX) this.#loggedMs.clear();
     this.#loggedMs.set(key, nowMs);
@@ -37,4 +38,5 @@ export class ClientWarnings {
 }
 
 const INTERVAL_MS = 60_000;
-const LOGGED_MAX = 100;
+/** With more ids than this, warnings are repeated sooner. None is dropped. */
+const LOGGED_MAX = 1000;

@@ -4,7 +4,7 @@ import type { TopicPartitions } from '../../partition/transaction_verifier.ts';
 import { ErrorCode } from '../../protocol/errors.ts';
 import type { CoordinatorContext } from '../coordinator_kind.ts';
 import type { Settled } from '../coordinator_state.ts';
-import type { Surveying, SurveyTotals, TransactionTally } from '../survey.ts';
+import type { Surveying, SurveyTotals } from '../survey.ts';
 import { completed, decideFence, fencedForGood } from './ending.ts';
 import type { PendingMarkers } from './marker_sender.ts';
 import { isOpen, NO_PRODUCER_ID, type Transaction } from './transaction.ts';
@@ -35,6 +35,8 @@ export class OpenTransactions {
   readonly #store: TransactionStore;
   readonly #onCompleted: (id: string) => void;
   #progress = new Map<string, Progress>();
+  /** The id that was last reported because its record is too large. */
+  #oversizedId: string | null = null;
 
   /** @param onCompleted called right after a complete record was written, so that further records share its batch */
   constructor(
@@ -52,12 +54,12 @@ export class OpenTransactions {
   /**
    * Writes the next state of an id, and continues from whatever the log makes of it.
    *
-   * @param counted what the record adds to, once it is committed
+   * @param onCommitted is also called if `settled` has already reported a timeout
    */
-  write(id: string, next: Transaction, settled: Settled = ignore, counted?: keyof TransactionTally): void {
+  write(id: string, next: Transaction, settled: Settled = ignore, onCommitted?: () => void): void {
     this.#context.records.write([{ transactionalId: id, transaction: next }], settled, (errorCode) => {
-      if (errorCode !== ErrorCode.NONE) this.#rejected(id, errorCode);
-      else if (counted !== undefined) this.#host.tally[counted]++;
+      if (errorCode === ErrorCode.NONE) onCommitted?.();
+      else this.#rejected(id, errorCode);
       this.advance(id);
     });
   }
@@ -78,12 +80,8 @@ export class OpenTransactions {
     const dueMs = Math.max(progress.pausedUntilMs, isOngoing ? timeoutAtMs(current) : -Infinity);
     if (dueMs > clock.monotonicMs()) return progress.deadline.set(dueMs);
     if (isOngoing) return this.#abort(id, current, progress, NO_PRODUCER_ID);
-    this.write(
-      id,
-      completed(current, momentNow(clock)),
-      ignore,
-      current.phase === 'PrepareCommit' ? 'commits' : 'aborts',
-    );
+    const counter = current.phase === 'PrepareCommit' ? 'commits' : 'aborts';
+    this.write(id, completed(current, momentNow(clock)), ignore, () => this.#host.tally[counter]++);
     if (store.latest(id) !== current) this.#onCompleted(id);
   }
 
@@ -126,6 +124,10 @@ export class OpenTransactions {
     this.#progress.delete(id);
     progress?.deadline.close();
     progress?.markers?.cancel();
+    if (id !== this.#oversizedId) return;
+    // If another transaction is still too large, its next attempt reports that again.
+    this.#oversizedId = null;
+    this.#context.stalls.clear('size');
   }
 
   #sendMarkers(id: string, prepared: Transaction, progress: Progress): void {
@@ -164,8 +166,7 @@ export class OpenTransactions {
         else this.#abort(id, current, progress, producerId);
       });
     }
-    this.write(id, fence?.kind === 'write' ? fence.next : fencedForGood(current, now), (errorCode) => {
-      if (errorCode !== ErrorCode.NONE) return;
+    this.write(id, fence?.kind === 'write' ? fence.next : fencedForGood(current, now), ignore, () => {
       this.#host.tally.timeouts++;
       const fields = { transactionalId: id, producerId: String(current.producerId), timeoutMs: current.timeoutMs };
       log.info('a transaction is aborted because its producer has not ended it within transaction.timeout.ms', fields);
@@ -177,6 +178,7 @@ export class OpenTransactions {
     if (progress === undefined) return;
     progress.pausedUntilMs = this.#host.clock.monotonicMs() + RETRY_MS;
     if (errorCode === ErrorCode.MESSAGE_TOO_LARGE) {
+      this.#oversizedId = id;
       this.#context.stalls.rejected('size', CANNOT_END, { transactionalId: id });
     }
   }

@@ -31,7 +31,7 @@ export class ProducerReport {
 
   /**
    * Like `answered`, for a leader's request, which does not name the producer's client. A fenced producer is logged later, with
-   * its client, when it aborts. A producer whose id is forgotten sends nothing more, so it is logged now.
+   * its client, if it aborts. A producer whose id is forgotten sends nothing more, so it is logged now.
    */
   answeredLeader(id: string, errorCode: ErrorCode): void {
     if (errorCode === ErrorCode.INVALID_PRODUCER_ID_MAPPING) this.#warnings.warn(id, null, FORGOTTEN);

@@ -92,7 +92,17 @@ test('an abort that no longer fits into a batch is reported, and written when it
   assert.match(machine.stalled, /transaction-too-large: .*cannot end because its record no longer fits/);
   machine.log.batchBytesMax = 1_000;
   machine.pass(1_000);
-  assert.equal(machine.state(), 'CompleteAbort 100/1');
+  assert.deepEqual([machine.state(), machine.stalled], ['CompleteAbort 100/1', '']);
+});
+
+test('a time-out is logged even if its record takes long to commit', () => {
+  const machine = new TransactionMachine();
+  machine.begin();
+  machine.holdsAppends = true;
+  machine.pass(TIMEOUT_MS);
+  machine.pass(10_000);
+  machine.log.commitNext();
+  assert.match(machine.lines.join('\n'), /aborted because its producer has not ended it/);
 });
 
 test('a commit that no longer fits into a batch keeps one message while its producer retries', (context) => {
