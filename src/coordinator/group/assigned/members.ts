@@ -330,7 +330,10 @@ export class Members<Member extends AssignedMember, Group extends AssignedGroup<
   /** Stores records that add or remove members. A revert does not reach their sessions, so those are checked after one. */
   #storeMembers(group: Group, records: readonly GroupRecord[]): Rejection | null {
     return this.#options.writes.store(records, (errorCode) => {
-      if (errorCode !== ErrorCode.NONE) this.sessions.watch(group);
+      if (errorCode === ErrorCode.NONE) return;
+      this.sessions.watch(group);
+      // The change is reverted, so it is not the cause of the next rebalance.
+      if (group.phase === 'Stable') this.#rebalances.delete(group);
     });
   }
 

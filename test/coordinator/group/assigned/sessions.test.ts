@@ -1,7 +1,7 @@
 import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import { test } from 'node:test';
 import { ErrorCode } from '../../../../src/protocol/errors.ts';
-import { ConsumerMachine } from '../consumer/consumer_machine.ts';
+import { ConsumerMachine, JOIN } from '../consumer/consumer_machine.ts';
 
 test('a member that is silent or away is removed after the session timeout of its group', () => {
   const groups = new ConsumerMachine().configure({ sessionTimeoutMs: 50_000 });
@@ -82,4 +82,19 @@ test('the next coordinator removes a member that keeps revoked partitions withou
   a.send();
   groups.pass(30_000);
   deepEqual(groups.memberIds, ['b']);
+});
+
+test('a join that the log rejects is not logged as the cause of the next rebalance', () => {
+  const groups = new ConsumerMachine();
+  groups.start('a');
+  const b = groups.start('b');
+  groups.settle();
+  groups.holdsAppends = true;
+  groups.send({ ...JOIN, memberId: 'rejected' });
+  groups.log.refuseNext(ErrorCode.NOT_ENOUGH_REPLICAS);
+  groups.holdsAppends = false;
+  groups.turn();
+  b.leave();
+  groups.settle();
+  equal(groups.logged(/rebalanced/).at(-1)!.member, 'b');
 });
