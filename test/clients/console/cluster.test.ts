@@ -679,6 +679,15 @@ describe('the console of a cluster', { skip }, () => {
     await ui.visit('group?id=off&tab=members', 'The consumer protocol is turned off');
   });
 
+  test('a group shows how many records were removed before it read them', async () => {
+    const group = withoutMembers({ id: 'late', state: 'Empty', type: 'classic', protocolType: '', coordinator: 1 });
+    const offsets = { committed: '11', startOffset: 30, endOffset: 71, lagRecords: 41, lagSeconds: null };
+    const partitions = [{ topic: 'notes', partition: 0, memberId: null, ...offsets }];
+    const json = { ...group, partitions, lagRecords: 41, lagSeconds: null, missing: [] };
+    await ui.page.route(/\/v1\/group\?id=late/, (route) => route.fulfill({ json }));
+    await ui.visit('group?id=late', '19 removed unread');
+  });
+
   test('a dialog opens at once after another has closed', async () => {
     await ui.visit('topic?name=notes');
     await ui.press('Produce');

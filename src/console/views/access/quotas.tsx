@@ -132,6 +132,7 @@ function SetQuota({ old }: { old?: Quota }): VNode {
           <Field label={LIMITS[key].title} hint={LIMITS[key].unit} required={old && key in old.limits} {...bind(key)} />
         ))}
       </div>
+      {old && <p class="muted">To lift a limit, use “Delete” in the list.</p>}
       <Warnings of={quotaWarnings(entity)} />
     </Change>
   );

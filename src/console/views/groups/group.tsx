@@ -121,7 +121,7 @@ function Offsets({ id, partitions, members }: GroupDetail): VNode {
   const columns: Column<PartitionLag>[] = [
     { title: 'Topic', wraps: true, sort: 'topic', cell: ({ topic }) => <TopicLink name={topic} /> },
     figure('Partition', 'partition', digits),
-    { title: 'Committed', isFigure: true, cell: ({ committed }) => committed ?? UNKNOWN },
+    { title: 'Committed', isFigure: true, cell: (row) => <Committed {...row} /> },
     figure('End offset', 'endOffset', digits),
     figure('Lag', 'lagRecords'),
     figure('Time behind', 'lagSeconds', seconds),
@@ -139,6 +139,17 @@ function Offsets({ id, partitions, members }: GroupDetail): VNode {
     </Empty>
   );
   return <LocalList label="offsets" rows={partitions} columns={columns} textOf={({ topic }) => topic} empty={empty} />;
+}
+
+/** Explains a lag that is smaller than the distance to the end. */
+function Committed({ committed, startOffset }: PartitionLag): VNode {
+  const missed = committed === null || startOffset === null ? 0 : startOffset - Number(committed);
+  return (
+    <>
+      {committed ?? UNKNOWN}
+      {missed > 0 && <p class="muted">{count(missed)} removed unread</p>}
+    </>
+  );
 }
 
 const START_COLUMNS: Column<PartitionLag>[] = [
