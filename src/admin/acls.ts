@@ -6,7 +6,7 @@ import { isPortableNetwork } from '../security/authorizer/hosts.ts';
 import { aclWarnings } from './access_warnings.ts';
 import { foreignHostWarnings } from './acl_hosts.ts';
 import { CLUSTER_RESOURCE, OPERATIONS, PATTERNS, PERMISSIONS, RESOURCE_TYPES } from './acl_words.ts';
-import { accepted, AdminError, type Rejectable } from './admin_error.ts';
+import { accepted, AdminError, type Rejectable, failingAfter } from './admin_error.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { batchesOf, wholePage } from './lists.ts';
 import type { Acl } from './shapes/acls.ts';
@@ -45,7 +45,7 @@ export async function createAcls(cluster: ClusterClient, acls: Acl[]): Promise<{
     .map((codes) => ({ ...codes, resourcePatternType: codes.patternType }));
   let created = 0;
   for (const creations of batchesOf(all, namesOf)) {
-    const { results } = await cluster.askAny(CREATE_ACLS, { creations }).catch(failingAfter(created, 'created'));
+    const { results } = await cluster.askAny(CREATE_ACLS, { creations }).catch(withProgress(created, 'created'));
     created += results.filter(({ errorCode }) => errorCode === ErrorCode.NONE).length;
     for (const result of results) check(result, `${created} of ${acls.length} ACLs were created`);
   }
@@ -94,7 +94,7 @@ export async function deleteAcls(cluster: ClusterClient, acls: readonly Acl[]): 
   for (const filters of batchesOf(all, namesOf)) {
     const { filterResults } = await cluster
       .askAny(DELETE_ACLS, { filters })
-      .catch(failingAfter(deleted.length, 'deleted'));
+      .catch(withProgress(deleted.length, 'deleted'));
     const matches = filterResults.flatMap(({ matchingAcls }) => matchingAcls);
     deleted.push(...matches.filter(({ errorCode }) => errorCode === ErrorCode.NONE).map(aclOf));
     for (const result of [...filterResults, ...matches]) {
@@ -170,12 +170,9 @@ function aclOf({ principal, permissionType, operation, resourceType, resourceNam
   };
 }
 
-/** Adds to the failure of a request what the requests before it have changed. */
-function failingAfter(count: number, verb: 'created' | 'deleted'): (error: unknown) => never {
-  return (error) => {
-    if (count === 0 || !(error instanceof AdminError)) throw error;
-    throw new AdminError(error.kind, `${count} ACLs were ${verb}, and then: ${error.message}`, error.errorCode);
-  };
+/** Adds to the failure of a request what the requests before it have changed, if anything. */
+function withProgress(count: number, verb: 'created' | 'deleted'): ((error: unknown) => never) | null {
+  return count === 0 ? null : failingAfter(`${count} ACLs were ${verb}, and then`);
 }
 
 function check(result: Rejectable, subject: string): void {

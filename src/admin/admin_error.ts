@@ -71,6 +71,15 @@ export function orFailure<Result>(work: Promise<Result>): Promise<Result | Admin
   return work.catch((error: unknown) => (error instanceof AdminError ? error : Promise.reject(error)));
 }
 
+/** Returns a handler for `catch` that says what was already done before the failure. */
+export function failingAfter(done: string): (error: unknown) => never {
+  return (error) => {
+    throw error instanceof AdminError
+      ? new AdminError(error.kind, `${done}: ${error.message}`, error.errorCode)
+      : error;
+  };
+}
+
 /** Returns null for a part of an answer that the user may not see. */
 export async function unlessDenied<Result>(work: Promise<Result>): Promise<Result | null> {
   const result = await orFailure(work);

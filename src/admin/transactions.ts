@@ -16,7 +16,7 @@ import {
   listTransactionsResponse,
   type ListTransactionsRequest,
 } from '../protocol/schema/66_list_transactions.ts';
-import { accepted, AdminError } from './admin_error.ts';
+import { accepted, AdminError, failingAfter } from './admin_error.ts';
 import { distinctNodes, gatherFromBrokers } from './brokers.ts';
 import type { ClusterClient } from './cluster_client.ts';
 import { atCoordinator, changeAtCoordinator, missingCoordinators } from './coordinators.ts';
@@ -111,17 +111,16 @@ export async function abortTransaction(cluster: ClusterClient, open: Transaction
     if (now.transactionState === 'CompleteAbort') return;
     if (now.transactionState !== 'Ongoing' || !(await requestAbort(cluster, nodeId, open, version))) throw unfinished;
   });
-  const failing = (rest: string) => (error: unknown) => {
-    if (!(error instanceof AdminError)) throw error;
-    throw new AdminError(error.kind, `the transaction of ${id} is aborted${rest}: ${error.message}`, error.errorCode);
-  };
+  const aborted = `the transaction of ${id} is aborted`;
   // A producer can recover from the abort alone (KIP-360).
   await changeAtCoordinator(cluster, 'transaction', id, async (nodeId) => {
     const response = await fence(cluster, nodeId, open);
     if (response.errorCode === ErrorCode.CONCURRENT_TRANSACTIONS) throw unfinished;
     accepted(response, id, 'Write');
-  }).catch(failing(', but its producer may not be fenced'));
-  return describeTransaction(cluster, id).catch(failing(' and its producer fenced, but its state cannot be shown'));
+  }).catch(failingAfter(`${aborted}, but its producer may not be fenced`));
+  return describeTransaction(cluster, id).catch(
+    failingAfter(`${aborted} and its producer fenced, but its state cannot be shown`),
+  );
 }
 
 /**

@@ -223,7 +223,7 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
 
   /** Whether `image` has the features of a new cluster, and so its first users. Until then, correct passwords would be refused. */
   get hasFirstRecords(): boolean {
-    return this.#isKnown && this.image.features.levels.size > 0;
+    return this.#isKnown && this.image.features.hasFirstRecords;
   }
 
   /** Who leads the quorum, as this node knows. */

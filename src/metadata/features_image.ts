@@ -13,6 +13,11 @@ export class FeaturesImage {
     return this.#levels;
   }
 
+  /** Whether the first batch of the cluster has been applied. It holds the features, and also the first users. */
+  get hasFirstRecords(): boolean {
+    return this.#levels.size > 0;
+  }
+
   /** Level of `metadata.version`; 0 before the first record. */
   get metadataVersion(): number {
     return this.level(METADATA_VERSION);

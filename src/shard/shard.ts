@@ -190,8 +190,7 @@ export class Shard implements ChannelHandler {
     this.#replicas = buildReplicas({ ...common, incarnationId, recoveryPoints }, this.#replicasHost(link, boot));
     const meters = meterContext(ports, config, memory);
     this.#addressQuotas = new AddressQuotas(meters, image, config, ports.network);
-    // The first records of a cluster are its features and its users, in one batch.
-    const users = (): MetadataImage | null => (image.features.levels.size > 0 ? image : null);
+    const users = (): MetadataImage | null => (image.features.hasFirstRecords ? image : null);
     this.#network = buildNetwork({ ...common, users, addressQuotas: this.#addressQuotas }, this.#networkHost());
     if (boot.earlyListeners) this.#network.gate.configure({ ...config, listeners: boot.earlyListeners });
     const writeMarker = writingToOwnedLogs(this.#replicas, () => this.#coordinators);

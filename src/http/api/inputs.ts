@@ -90,13 +90,7 @@ export function hasBody({ method }: Pick<Declared<unknown, unknown>, 'method'>):
 /** Leaves out the checks that JSON Schema cannot express. */
 export function jsonSchemaOf(schema: v.GenericSchema, typeMode: 'input' | 'output'): JsonSchema {
   const { $schema: _, ...described } = toJsonSchema(schema, { target: 'draft-2020-12', errorMode: 'ignore', typeMode });
-  return JSON.parse(JSON.stringify(described, withWidth)) as JsonSchema;
-}
-
-/** Without a format, generators of clients choose 32 bits, which would round offsets. */
-function withWidth(_key: string, part: JsonSchema | null): JsonSchema | null {
-  if (part?.type === 'integer') return { ...part, format: 'int64' };
-  return part?.type === 'number' ? { ...part, format: 'double' } : part;
+  return described;
 }
 
 /** Returns the fields of an object, in all of its variants. */

@@ -1,3 +1,5 @@
+import type { JsonSchema } from '@valibot/to-json-schema';
+
 import { apiFailure } from '../../admin/shapes/session.ts';
 import { programVersion } from '../../platform/program_files.ts';
 import { fieldsOf, hasBody, jsonSchemaOf, withoutFields } from './inputs.ts';
@@ -13,7 +15,7 @@ export function describeApi(prefix: string, routes: readonly Declared<unknown, u
     description: 'Why the request has failed',
     content: { [JSON_TYPE]: { schema: jsonSchemaOf(apiFailure, 'output') } },
   };
-  return {
+  const description = {
     openapi: '3.1.0',
     info: { title: 'Millrace', version: programVersion() },
     servers: [{ url: prefix }],
@@ -24,6 +26,13 @@ export function describeApi(prefix: string, routes: readonly Declared<unknown, u
       responses: { failure },
     },
   };
+  return JSON.parse(JSON.stringify(description, withWidth)) as object;
+}
+
+/** Without a format, generators of clients choose 32 bits, which would round offsets. */
+function withWidth(_key: string, part: JsonSchema | null | undefined): JsonSchema | null | undefined {
+  if (part?.type === 'integer') return { ...part, format: 'int64' };
+  return part?.type === 'number' ? { ...part, format: 'double' } : part;
 }
 
 function operationOf(route: Declared<unknown, unknown>): object {

@@ -10,7 +10,7 @@ import { deletedRecords, recordDeletion } from '../../../src/admin/shapes/topics
 import { QUICK_MS } from '../../../src/http/api/api_server.ts';
 import { ANSWER_MS_MAX, BODY_BYTES_MAX, RESPONSE_BYTES_MAX, STREAMS_MAX } from '../../../src/http/api/calls.ts';
 import { HEARTBEAT_MS } from '../../../src/http/api/event_stream.ts';
-import { jsonSchemaOf } from '../../../src/http/api/inputs.ts';
+import { describeApi } from '../../../src/http/api/openapi.ts';
 import { route, type ApiCall } from '../../../src/http/api/route.ts';
 import { get } from '../http_client.ts';
 import { BARE, smallApi } from './small_api.ts';
@@ -228,7 +228,9 @@ test('the description has each parameter in its place', async (t) => {
 });
 
 test('the description gives each number 64 bits', () => {
-  const described = JSON.stringify([jsonSchemaOf(recordDeletion, 'input'), jsonSchemaOf(deletedRecords, 'output')]);
+  const described = JSON.stringify(
+    describeApi('', [{ ...BARE, method: 'POST', path: '/delete', input: recordDeletion, output: deletedRecords }]),
+  );
   match(described, /"offset":{"type":"integer",[^}]*"format":"int64"}/);
   match(described, /"endOffset":{"type":"number","format":"double"}/);
 });
