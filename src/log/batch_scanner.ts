@@ -56,6 +56,8 @@ export class BatchScanner {
   /** The header of the current batch is at `at` in `view`, followed by as much of the batch as the buffer holds. */
   view: DataView;
   at = 0;
+  /** Called after each read from a file, so that a long scan can show its progress. */
+  onRead: (() => void) | null = null;
 
   #memory: Uint8Array<ArrayBuffer>;
   readonly #crc: RunningCrc;
@@ -173,6 +175,7 @@ export class BatchScanner {
       this.error = got;
       return this.#stop('error');
     }
+    this.onRead?.();
     this.#loadedFrom = from;
     this.#loadedTo = from + got;
     return got >= length ? true : this.#stop('invalid');

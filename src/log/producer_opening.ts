@@ -369,6 +369,7 @@ export class ProducerOpening implements OpenedProducers {
     if (checkedFrom <= this.#replayedFrom) return null;
     // The other scanner may be in the middle of a segment.
     const scanner = new BatchScanner(kernels);
+    scanner.onRead = this.#scanner.onRead;
     for (const segment of segments) {
       if (segment.nextOffset <= this.#replayedFrom || segment.baseOffset >= checkedFrom) continue;
       const error = this.#checkSegment(scanner, segment, checkedFrom);

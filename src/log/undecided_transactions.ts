@@ -44,6 +44,8 @@ export class UndecidedTransactions {
     const ended = this.#ended;
     while (ended.length > this.#endedFrom && ended[ended.length - 2]! >= firstOffset) ended.length -= 2;
     ended.push(firstOffset, markerOffset);
+    // A replay has no high watermark that would decide any. So the older half becomes one long transaction, which is safe.
+    if (ended.length - this.#endedFrom > 2 * ENDED_MAX) ended.splice(this.#endedFrom + 1, ENDED_MAX);
   }
 
   /** The producer whose open transaction begins first, or null. */
@@ -81,3 +83,5 @@ function isOpen({ entry, firstOffset }: BegunTransaction): boolean {
 
 /** So many ended transactions may stay in any case, so that a single producer does not cause a new list each time. */
 const SLACK = 16;
+/** An even number, far above the transactions that end in one log while its high watermark lags. */
+const ENDED_MAX = 1_000_000;

@@ -129,7 +129,7 @@ export const MILLRACE_EFFECTS: Readonly<Record<(typeof MILLRACE_KEYS)[number][0]
   'millrace.ssl.dynamic.enable':
     'Whether TLS configs that were set at run time apply. Turn it off while you correct some that lock the node out.',
   'millrace.start.timeout.ms':
-    'The start fails after this time without progress, that is, if no log and no listener has been opened.',
+    'The start fails after this time without progress, that is, if no log has been read and no listener opened.',
   'millrace.transactions.bytes.max':
     'Memory of each shard for transactional ids and the partitions of their transactions. Beyond it new ids are refused. The default is 128 MiB, or less on a machine with little memory.',
   'millrace.watchdog.exit.ms':

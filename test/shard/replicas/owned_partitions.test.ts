@@ -26,13 +26,8 @@ function highWatermark(node: SmallNode): number {
   return found;
 }
 
-/** Writes a record whose process dies during the sync. Returns the high watermark after that, and after a power cut. */
-function afterDeaths(settings: Partial<NodeSettings>): [number, number] {
-  const small = new SmallNode(settings);
-  const { node, world } = small;
-  const topic = { name: 't', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] };
-  assert.equal(small.ask(creation, { topics: [topic] }).topics[0]!.errorCode, 0);
-  const records = encodeModelBatch({
+function oneRecord(timestamp: number): Uint8Array {
+  return encodeModelBatch({
     baseOffset: 0,
     lastOffset: 0,
     producerId: -1,
@@ -41,9 +36,18 @@ function afterDeaths(settings: Partial<NodeSettings>): [number, number] {
     magic: 2,
     transaction: null,
     isMarker: false,
-    records: [{ offset: 0, key: 'k', value: 'v', timestamp: node.wall.nowMs() }],
+    records: [{ offset: 0, key: 'k', value: 'v', timestamp }],
     horizonMs: -1,
   });
+}
+
+/** Writes a record whose process dies during the sync. Returns the high watermark after that, and after a power cut. */
+function afterDeaths(settings: Partial<NodeSettings>): [number, number] {
+  const small = new SmallNode(settings);
+  const { node, world } = small;
+  const topic = { name: 't', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] };
+  assert.equal(small.ask(creation, { topics: [topic] }).topics[0]!.errorCode, 0);
+  const records = oneRecord(node.wall.nowMs());
   const effect = { kind: 'stall', milliseconds: 10_000 } as const;
   node.disk.faults.arm({ operations: ['sync'], path: '/data/t-0/00000000000000000000.log', times: 2, effect });
   const topicData = [{ name: 't', partitionData: [{ index: 0, records }] }];
@@ -69,4 +73,24 @@ function afterDeaths(settings: Partial<NodeSettings>): [number, number] {
 test('I2: records that a dead process has not synced are read only after a sync, if the configs demand one', () => {
   assert.deepEqual(afterDeaths({ flushMessages: 1 }), [1, 1]);
   assert.deepEqual(afterDeaths({ flushPolicy: 'acknowledged' }), [1, 1]);
+});
+
+test('a log that takes long to open is named once', () => {
+  const small = new SmallNode();
+  const { node } = small;
+  const topic = { name: 't', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] };
+  small.ask(creation, { topics: [topic] });
+  const topicData = [{ name: 't', partitionData: [{ index: 0, records: oneRecord(node.wall.nowMs()) }] }];
+  small.ask(produce, { acks: -1, timeoutMs: 1000, topicData });
+  node.stop();
+  small.runUntil(() => node.state === 'down');
+  const effect = { kind: 'stall', milliseconds: 2000 } as const;
+  node.disk.faults.arm({ operations: ['read'], path: '/data/t-0/00000000000000000000.log', times: 2, effect });
+  node.start();
+  small.runUntil(() => node.state === 'up');
+  const named = node.log.lines.filter(({ message }) => message.startsWith('a log takes long to open'));
+  assert.deepEqual(
+    named.map(({ fields }) => fields['directory']),
+    ['/data/t-0'],
+  );
 });
