@@ -10,10 +10,14 @@ export function hasGroupWithFlags({ source }: RegExp): boolean {
 
 /**
  * Returns the numbers and names of the groups within a repeated group. JavaScript empties them at each repetition, while Java
- * keeps their last match. So different subjects could get the same user name.
+ * keeps their last match. So different subjects could get the same user name. A repeated group that can be empty counts too,
+ * because only Java ends with an empty round.
  */
 export function groupsWithinRepetitions({ source }: RegExp): ReadonlySet<number | string> {
-  return new Set(quantifiedGroupsOf(source).flatMap(({ quantifier, inner }) => (quantifier[0] === '?' ? [] : inner)));
+  const repeated = quantifiedGroupsOf(source).filter(({ quantifier }) => quantifier[0] !== '?');
+  return new Set(
+    repeated.flatMap(({ alternatives, own, inner }) => inner.concat(alternatives.some(canBeEmpty) ? own : [])),
+  );
 }
 
 /**
@@ -79,6 +83,8 @@ interface QuantifiedGroup {
   readonly alternatives: readonly string[];
   /** Such as `?`, `*?` or `{1,3}`. */
   readonly quantifier: string;
+  /** Its number and name, if it captures. */
+  readonly own: readonly (number | string)[];
   /** The numbers and names of the capturing groups within it. */
   readonly inner: readonly (number | string)[];
 }
@@ -88,7 +94,7 @@ function quantifiedGroupsOf(source: string): QuantifiedGroup[] {
   const captures: (number | string)[] = [];
   let count = 0;
   /** The pattern itself, and each group that is not closed yet. */
-  const open = [{ opening: '', alternatives: [''], innerFrom: 0 }];
+  const open = [{ opening: '', alternatives: [''], ownFrom: 0, innerFrom: 0 }];
   const append = (text: string): void => {
     const { alternatives } = open.at(-1)!;
     alternatives.push(alternatives.pop()! + text);
@@ -96,12 +102,14 @@ function quantifiedGroupsOf(source: string): QuantifiedGroup[] {
   for (const [token, quantifier] of source.matchAll(TOKENS)) {
     if (token === '|') open.at(-1)!.alternatives.push('');
     else if (token.startsWith('(')) {
+      const ownFrom = captures.length;
       if (token === '(') captures.push(++count);
       else if (token.endsWith('>')) captures.push(++count, token.slice('(?<'.length, -1));
-      open.push({ opening: token, alternatives: [''], innerFrom: captures.length });
+      open.push({ opening: token, alternatives: [''], ownFrom, innerFrom: captures.length });
     } else if (token.startsWith(')')) {
-      const { opening, alternatives, innerFrom } = open.pop()!;
-      if (quantifier !== undefined) groups.push({ alternatives, quantifier, inner: captures.slice(innerFrom) });
+      const { opening, alternatives, ownFrom, innerFrom } = open.pop()!;
+      const own = captures.slice(ownFrom, innerFrom);
+      if (quantifier !== undefined) groups.push({ alternatives, quantifier, own, inner: captures.slice(innerFrom) });
       append(opening + alternatives.join('|') + token);
     } else append(token);
   }

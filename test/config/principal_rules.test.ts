@@ -46,7 +46,7 @@ test('a replacement that fails in Java is refused, and does not give all clients
 
 test('a rule is refused if it takes a group from within a repetition, which only Java remembers', () => {
   const parts = '(?:CN=(?<name>[^,(]+),?|OU=([^,]+),?)';
-  for (const rule of [`${parts}+/$1`, `${parts}*?/$2`, `(${parts}){1,9}/\${name}`]) {
+  for (const rule of [`${parts}+/$1`, `${parts}*?/$2`, `(${parts}){1,9}/\${name}`, 'CN=([^,]*){1,2}.*/$1']) {
     assert.match(userOf(`RULE:${rule}/`, 'CN=ann,OU=dev')!, /lies within a repeated group/, rule);
   }
   assert.equal(userOf(`RULE:(${parts}+)/$1/`, 'CN=ann,OU=dev'), 'CN=ann,OU=dev');

@@ -73,7 +73,7 @@ export function Excerpt<Row>({ rows, ...props }: Common<Row> & { rows: readonly 
   return (
     <div class="field">
       <small role="status">
-        Nothing has changed yet. This would happen
+        Preview of the change
         {rows.length > EXCERPT_ROWS && ` (the first ${EXCERPT_ROWS} of ${count(rows.length)} ${props.label})`}:
       </small>
       <Table {...props} rows={rows.slice(0, EXCERPT_ROWS)} />

@@ -62,7 +62,8 @@ export class ApiLogins {
     if (!isSecured) throw new HttpError(400, 'this cluster has no logins');
     const given = await this.#reader.read(caller, {}, LOGIN_BYTES_MAX);
     if ('user' in given && given.user.includes(':')) {
-      throw new HttpError(400, 'a user with a colon in its name cannot log in over HTTP');
+      const advice = given.user.startsWith('User:') ? '; leave out User:' : '';
+      throw new HttpError(400, `a user with a colon in its name cannot log in over HTTP${advice}`);
     }
     if ('token' in given && /\s/.test(given.token.trim())) {
       throw new HttpError(400, 'the token has a space or a line break; give it on one line, without the word Bearer');

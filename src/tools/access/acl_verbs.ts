@@ -90,8 +90,11 @@ export async function deleteMatches(
 }
 
 /** Names the options with which a deletion could match other ACLs. */
-function lackingOptions({ prefixed, deny, producer, consumer, host }: AclChoice): string[] {
-  const advice = prefixed ? [] : ['prefixes need --prefixed'];
+function lackingOptions(choice: AclChoice): string[] {
+  const { prefixed, deny, producer, consumer, host } = choice;
+  // Without the name of a resource, prefixes match anyway.
+  const name = choice.topic ?? choice.group ?? choice.transactionalId ?? choice.delegationToken ?? choice.tokensOf;
+  const advice = prefixed || name === undefined ? [] : ['prefixes need --prefixed'];
   if (!deny) advice.push('denials need --deny');
   else if ((producer || consumer) && host === undefined) advice.push('denials for a single host need --host');
   return advice;

@@ -57,7 +57,7 @@ test('a deletion by host warns of the ACLs that spell that host differently', as
     match((await remove(ENTRY.principal, '::1', dryRun)).warnings?.join() ?? '', /^[^,]+, use --host 0:0:0:0:0:0:0:1$/);
   }
   await rejects(remove(ENTRY.principal), /no ACL matches; .* use --host 0:0:0:0:0:0:0:1$/);
-  await rejects(remove('User:bob'), /no ACL matches; prefixes/);
+  await rejects(remove('User:bob'), /no ACL matches; denials/);
   hosts = ['10.0.0.1', '::ffff:10.0.0.1', '10.0.0.1/32', '10.0.0.1/31'];
   const { warnings } = await remove(ENTRY.principal, '10.0.0.1');
   deepEqual(
