@@ -101,4 +101,4 @@ const ID_BYTES = 5;
 const VERIFIER_BYTES_MAX = 64;
 const TOKENS_MAX = 1000;
 const DESCRIPTION_MAX = 1000;
-export const LIFETIME_MS_MAX = 365 * 24 * 3600 * 1000;
+const LIFETIME_MS_MAX = 365 * 24 * 3600 * 1000;

@@ -1,6 +1,5 @@
 import type { Command } from 'commander';
 import { isUuid, ZERO_UUID, type Uuid } from '../../base/uuid.ts';
-import { LIFETIME_MS_MAX } from '../../seeds/members/join_tokens.ts';
 import {
   addExplicitClientOptions,
   clientOptionsOf,
@@ -108,5 +107,5 @@ function parseTime(text: string): number | WrongArgument {
   const [, count, unit = ''] = /^(\d{1,6})([smhd])$/.exec(text) ?? [];
   const wrong = new WrongArgument('It must be a number with a unit, such as 30m, 12h or 7d, and at most 365d.');
   const durationMs = Number(count) * UNITS_MS[unit]!;
-  return durationMs > 0 && durationMs <= LIFETIME_MS_MAX ? durationMs : wrong;
+  return durationMs > 0 && durationMs <= 365 * DAY_MS ? durationMs : wrong;
 }
