@@ -110,6 +110,11 @@ export class QuorumDriver {
     return this.#saveFailure;
   }
 
+  /** Whether the log has refused a write just now, as on a full disk. */
+  get isLogRefusing(): boolean {
+    return this.#recoveryMs < Infinity;
+  }
+
   tick(nowMs: number): void {
     if (nowMs >= this.#recoveryMs) {
       this.#recoveryMs = Infinity;
