@@ -10,6 +10,7 @@ import {
   checkPlannedOnce,
   checkSameTopic,
   checkSameTopicsAt,
+  chosenOf,
   chosenPartitions,
   existingTopics,
   partitionName,
@@ -59,6 +60,8 @@ async function planOnce(
   const shrinkingByTime = states.filter((_, at) => atTime !== null && atTime[at]! > starts[at]!);
   if (shrinkingByTime.length > 0) await cluster.retrying(() => checkTimestamps(cluster, shrinkingByTime));
   const planned = before !== 'end' && 'plan' in before ? deletingRows(before.plan) : null;
+  // Throws for a planned partition that the topic lacks.
+  if (planned !== null) chosenOf(found, [...planned.keys()]);
   const partitions = states.map(({ partition }, at) => {
     const [startOffset, endOffset] = [starts[at]!, ends[at]!];
     const limit = before !== 'end' && 'offset' in before ? before.offset : (atTime?.[at] ?? endOffset);

@@ -36,7 +36,7 @@ export function repeatsAmbiguously({ source }: RegExp): boolean {
  */
 export function skipsEmptyRound({ source }: RegExp): boolean {
   return quantifiedGroupsOf(source).some(({ alternatives, quantifier }) => {
-    if (!GREEDY.test(quantifier)) return false;
+    if (!TAKES_MORE.test(quantifier)) return false;
     const last = alternatives.at(-1)!;
     // Without a lazy quantifier or a choice, the empty match comes last.
     const mayTryShorterFirst = /[?*+}]\?|\|/.test(last.replace(ESCAPES_AND_CLASSES, '.'));
@@ -128,6 +128,6 @@ function isAmbiguous(alternatives: readonly string[]): boolean {
 const TOKENS = /\\.|\[(?:\\.|[^\\\]])*\]|\((?:\?(?:<?[=!]|.*?[:>]))?|\)((?:[?*+]|\{[\d,]+\})\??)?|[^]/g;
 const ESCAPES_AND_CLASSES = /\\.|\[(?:\\.|[^\\\]])*\]/g;
 const MANY_ROUNDS = /^(?:[*+]|\{\d+,(?:\d\d+)?\})/;
-/** A quantifier that tries one more round before it goes on. */
-const GREEDY = /^[?*+]$|,\d*\}$/;
+/** A quantifier that tries one more round before it goes on, or demands several. */
+const TAKES_MORE = /^[?*+]$|,\d*\}$|^\{(?:[2-9]|\d\d)/;
 const RUNS = ['a', 'A', '0'].flatMap((one) => [one, one.repeat(2), one.repeat(3)]);

@@ -2,6 +2,7 @@ import { deepEqual, equal, match, rejects } from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ClusterClient } from '../../src/admin/cluster_client.ts';
 import { deleteRecords, planRecordDeletion } from '../../src/admin/record_deletion.ts';
+import type { RecordDeletion } from '../../src/admin/shapes/topics.ts';
 import { ErrorCode } from '../../src/protocol/errors.ts';
 import type { Message } from '../../src/protocol/schema_language.ts';
 
@@ -33,7 +34,7 @@ test('records stay if the topic is created again while its epochs are checked', 
 
 test('a deletion does not take the end that it finds after its machine was suspended', async () => {
   const partitions = [{ partitionIndex: 0, errorCode: 0, leaderId: 1, replicaNodes: [1], isrNodes: [1] }];
-  const planWith = (lookupMs: number) => {
+  const planWith = (lookupMs: number, before: RecordDeletion['before'] = 'end') => {
     let wallMs = 0;
     let calls = 0;
     const cluster = {
@@ -47,10 +48,11 @@ test('a deletion does not take the end that it finds after its machine was suspe
         return Promise.resolve([5]);
       },
     } as unknown as ClusterClient;
-    return planRecordDeletion(cluster, { topic: 't', before: 'end' });
+    return planRecordDeletion(cluster, { topic: 't', before });
   };
   equal((await planWith(30_000)).partitions[0]!.newStartOffset, 5);
   await rejects(planWith(3_600_000), /nothing was deleted/);
+  await rejects(planWith(0, { plan: [{ partition: 9, newStartOffset: 5 }] }), /has no partition 9/);
 });
 
 test('a deletion follows a new leader, unless its log was cut', async () => {

@@ -78,11 +78,11 @@ test('a repetition is accepted if each round must end with its word', () => {
 test('an optional group is refused if only Java would leave it empty', () => {
   const userWith = (start: string) => userOf(`RULE:^${start}CN=(?<n>[^,]+).*$/\${n}/`, 'CN=alice,CN=admin');
   const refused = '(.*?)? (?:.*?)? (?:.*?,?){0,1} (?:|.+)? (?:.??)* (?:.*?){1,3} ((?:[A-Z]+=[a-z]+,)*?)? (|CN=.*,)?';
-  const inContext = String.raw`(?:.*?(?=CN=))? (?:\b|.*,)? (?:(?:^|.*,))* (?:(?:\s*|.*,))?`;
+  const inContext = String.raw`(?:.*?(?=CN=))? (?:\b|.*,)? (?:(?:^|.*,))* (?:(?:\s*|.*,))? (?:.*?){2}`;
   for (const start of `${refused} ${inContext}`.split(' ')) {
     assert.match(userWith(start)!, /prefers to match nothing/, start);
   }
-  for (const start of String.raw`(.*?) (.*?)?? (?:.*?){2} (?:.*?,)?? (?:O=.*?)? (\s*)? ([a-z]*)?`.split(' ')) {
+  for (const start of String.raw`(.*?) (.*?)?? (?:O=.*?,|)?? (?:.*?,)?? (?:O=.*?)? (\s*)? ([a-z]*)?`.split(' ')) {
     assert.equal(userWith(start), 'alice', start);
   }
 });

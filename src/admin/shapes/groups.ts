@@ -127,8 +127,8 @@ export const resetRequest = v.object({
     v.strictObject({ kind: v.literal('group'), id: v.string() }),
   ]),
   /**
-   * If left out, the partitions in which the group has offsets, or the group that is copied. `earliest`, `latest` and `time`
-   * also take the other partitions of those topics.
+   * If left out, the partitions in which the group has offsets, or the group that is copied. `earliest`, `latest`, `time`
+   * and `offset` also take the other partitions of those topics.
    */
   topics: v.optional(v.array(v.strictObject({ topic: v.string(), partitions: v.optional(v.array(index)) }))),
 });

@@ -12,7 +12,8 @@ export interface Streams {
 }
 
 export const standardStreams: Streams = {
-  input: () => (isatty(0) || isPipe(0) ? process.stdin : createReadStream('', { ...LARGE_READS, fd: 0 })),
+  input: () =>
+    isatty(0) || isPipe(0) ? process.stdin : createReadStream('', { ...LARGE_READS, fd: 0, autoClose: false }),
   output() {
     if (isatty(1)) return process.stdout;
     // `process.stdout` cannot cancel a write to a full pipe, and overlooks a short write to a full disk.

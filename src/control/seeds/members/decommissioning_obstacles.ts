@@ -10,8 +10,8 @@ export function describeObstacles(nodeId: number, obstacles: Evacuation['obstacl
     switch (obstacle) {
       case 'last copy':
         return (
-          `no leader for ${partitions}, whose records may be only on this node: start it and let it leave again, or give ` +
-          `them up with 'millrace leave --node ${nodeId} --accept-data-loss'`
+          `no leader for ${partitions}, whose records may be only on this node: start it with all its disks ` +
+          `and let it leave again, or give them up with 'millrace leave --node ${nodeId} --accept-data-loss'`
         );
       case 'other copy':
         return `${down} may still have the records of ${partitions}: start it, or use --accept-data-loss for it too`;
