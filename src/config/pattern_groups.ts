@@ -14,7 +14,7 @@ export function hasGroupWithFlags({ source }: RegExp): boolean {
  * because only Java ends with an empty round.
  */
 export function groupsWithinRepetitions({ source }: RegExp): ReadonlySet<number | string> {
-  const repeated = quantifiedGroupsOf(source).filter(({ quantifier }) => quantifier[0] !== '?');
+  const repeated = quantifiedGroupsOf(source).filter(({ quantifier }) => !/^(?:\?|\{0,1\})/.test(quantifier));
   return new Set(
     repeated.flatMap(({ alternatives, own, inner }) => inner.concat(alternatives.some(canBeEmpty) ? own : [])),
   );
@@ -126,7 +126,7 @@ function isAmbiguous(alternatives: readonly string[]): boolean {
 
 /** An escape, a class, the opening of a group, its end with a quantifier, or any other character. */
 const TOKENS = /\\.|\[(?:\\.|[^\\\]])*\]|\((?:\?(?:<?[=!]|.*?[:>]))?|\)((?:[?*+]|\{[\d,]+\})\??)?|[^]/g;
-const ESCAPES_AND_CLASSES = /\\.|\[(?:\\.|[^\\\]])*\]/g;
+const ESCAPES_AND_CLASSES = /\\[upP]\{\w+\}|\\.|\[(?:\\.|[^\\\]])*\]/g;
 const MANY_ROUNDS = /^(?:[*+]|\{\d+,(?:\d\d+)?\})/;
 /** A quantifier that tries one more round before it goes on, or demands several. */
 const TAKES_MORE = /^[?*+]$|,\d*\}$|^\{(?:[2-9]|\d\d)/;

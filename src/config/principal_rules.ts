@@ -124,7 +124,9 @@ export function compileReplacement(
   }
   const repeated = groupsWithinRepetitions(pattern);
   if (parts.some((part) => typeof part !== 'string' && repeated.has(part.group))) {
-    return new InvalidValue(`refers to a group that lies within a repeated group of '${javaPattern}'; move it outside`);
+    return new InvalidValue(
+      `refers to a group of '${javaPattern}' that lies within a repeated group, or is repeated and can be empty; move it outside the repetition`,
+    );
   }
   const whole = new RegExp(`^(?:${pattern.source})$`, 'u');
   return { whole, pattern, parts, missingGroup, letters, written: [javaPattern, replacement] };

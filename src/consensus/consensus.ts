@@ -81,6 +81,12 @@ export class Consensus {
     return role instanceof Follower && role.isCaughtUp;
   }
 
+  /** Whether this replica knows that it lacks committed records. Without a working majority, it never does. */
+  get isBehind(): boolean {
+    const { role } = this.#roles;
+    return role instanceof Follower && role.isBehind;
+  }
+
   /**
    * The time as of which this replica is caught up, or -Infinity. A follower relies on its leader for that, and a leader on
    * the fetches of a majority.

@@ -58,6 +58,11 @@ export class Follower extends Role {
     return this.#leaderHighWatermark >= 0 && this.replica.highWatermark >= this.#leaderHighWatermark;
   }
 
+  /** Whether the leader has said that it has committed records which this replica lacks. */
+  get isBehind(): boolean {
+    return this.#leaderHighWatermark > Math.max(0, this.replica.highWatermark);
+  }
+
   override get currentMs(): number {
     return this.isCaughtUp ? this.#askedMs : -Infinity;
   }

@@ -297,8 +297,6 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
     const why = member.driver.saveFailure;
     if (why === null) this.#options.stalls.clear(CANNOT_STORE_VOTE);
     else this.#options.stalls.show(CANNOT_STORE_VOTE, CANNOT_STORE_VOTE, { why });
-    if (member.driver.isLogRefusing) this.#options.stalls.show(CANNOT_STORE_METADATA, CANNOT_STORE_METADATA, {});
-    else this.#options.stalls.clear(CANNOT_STORE_METADATA);
     this.#ownVoter!.tick(nowMs);
     this.#controller!.tick(nowMs);
     if (!member.hasNewStart) this.#snapshots!.tick(nowMs);
@@ -507,6 +505,3 @@ export class ClusterMetadata implements MetadataChanges, Decider, QuorumRequests
     this.failed(`The metadata directory failed: ${why}`);
   }
 }
-
-const CANNOT_STORE_METADATA =
-  'this node cannot store new metadata, so it does not serve partitions that it is elected to lead; make space on its disk, or stop it if the other nodes are well';

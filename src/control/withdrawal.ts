@@ -2,14 +2,14 @@ import type { Stalls } from '../base/stalls.ts';
 import type { QuorumMember } from './quorum/quorum_member.ts';
 
 /**
- * Takes a node out of service while a hanging disk keeps new metadata from it. Its heartbeats go on, so it would be elected
- * without ever learning of it, and would serve users who were deleted long ago.
+ * Takes a node out of service while a hanging or full disk keeps new metadata from it. Its heartbeats go on, so it would be elected
+ * without ever learning of it, accept records for deleted topics, and serve users who were deleted long ago.
  */
 export class Withdrawal {
   readonly #stalls: Pick<Stalls, 'report' | 'clear'>;
   readonly #directory: string;
-  /** When the disk was last seen hanging. Null while the node is in service. */
-  #hungMs: number | null = null;
+  /** Why the node is out of service, and when that was last seen. Null while it is in service. */
+  #cause: { readonly message: string; readonly seenMs: number } | null = null;
 
   constructor(stalls: Pick<Stalls, 'report' | 'clear'>, directory: string) {
     this.#stalls = stalls;
@@ -17,16 +17,18 @@ export class Withdrawal {
   }
 
   /** Returns whether the node is out of service. Called at least once a second. */
-  tick(nowMs: number, { currentMs, diskBusySinceMs }: Pick<QuorumMember, 'currentMs' | 'diskBusySinceMs'>): boolean {
+  tick(nowMs: number, { currentMs, diskBusySinceMs, driver, consensus }: QuorumMember): boolean {
     // A leader stays current without its disk, as long as enough followers store the records.
     const waitedMs = nowMs - Math.max(currentMs, diskBusySinceMs);
-    if (waitedMs >= PATIENCE_MS) this.#hungMs = nowMs;
-    else if (this.#hungMs !== null && currentMs > this.#hungMs) this.#hungMs = null;
-    const isWithdrawn = this.#hungMs !== null;
-    if (isWithdrawn || waitedMs >= SLOW_MS) {
-      this.#stalls.report(STALL, isWithdrawn ? WITHDRAWN : SLOW, { directory: this.#directory });
-    } else this.#stalls.clear(STALL);
-    return isWithdrawn;
+    // If most controllers are full, nothing is committed. They all stay in service, so that an operator can delete records.
+    const isLeftBehind = driver.isLogRefusing && consensus.isBehind && nowMs - currentMs >= FULL_PATIENCE_MS;
+    if (waitedMs >= PATIENCE_MS) this.#cause = { message: HUNG, seenMs: nowMs };
+    else if (isLeftBehind) this.#cause = { message: FULL, seenMs: nowMs };
+    else if (this.#cause !== null && currentMs > this.#cause.seenMs) this.#cause = null;
+    const message = this.#cause?.message ?? (waitedMs >= SLOW_MS ? SLOW : null);
+    if (message === null) this.#stalls.clear(STALL);
+    else this.#stalls.report(STALL, message, { directory: this.#directory });
+    return this.#cause !== null;
   }
 }
 
@@ -42,7 +44,11 @@ export function quorumClosing(nowMs: number, diskBusySinceMs: number): 'close' |
 const SLOW_MS = 1000;
 /** A sound disk under heavy load can take many seconds for a sync, and that on all brokers at once. */
 const PATIENCE_MS = 30_000;
+/** About as long as a broker that is cut off stays unfenced. */
+const FULL_PATIENCE_MS = 10_000;
 const STALL = 'metadata disk';
 const SLOW = 'this node gets no new metadata, because a sync of its metadata log does not return; check the disk';
-const WITHDRAWN =
+const HUNG =
   'this node is out of service until it has caught up, because a sync of its metadata log has hung; check the disk';
+const FULL =
+  'this node is out of service until it has caught up, because it cannot write its metadata log; make space on its disk';

@@ -82,7 +82,9 @@ test('an optional group is refused if only Java would leave it empty', () => {
   for (const start of `${refused} ${inContext}`.split(' ')) {
     assert.match(userWith(start)!, /prefers to match nothing/, start);
   }
-  for (const start of String.raw`(.*?) (.*?)?? (?:O=.*?,|)?? (?:.*?,)?? (?:O=.*?)? (\s*)? ([a-z]*)?`.split(' ')) {
+  for (const start of String.raw`(.*?) (.*?)?? (?:O=.*?,|)?? (?:.*?,)?? (?:O=.*?)? (\s*)? ([a-z]*)? (\.?[a-z]*)?`.split(
+    ' ',
+  )) {
     assert.equal(userWith(start), 'alice', start);
   }
 });

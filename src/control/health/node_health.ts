@@ -105,7 +105,7 @@ export class NodeHealth {
       this.#own.reportLostVote(nowMs);
     }
     if (phase !== this.#reportedPhase) this.#report(nowMs);
-    this.#watchdog.look(nowMs, true);
+    this.#watchShards(nowMs);
   }
 
   close(): void {
@@ -115,10 +115,15 @@ export class NodeHealth {
     this.#report(this.#options.ports.clock.monotonicMs());
   }
 
+  /** A shard that opens its logs may have to rebuild an index. The start has its own deadline, which knows of that. */
+  #watchShards(nowMs: number): void {
+    this.#watchdog.look(nowMs, this.#own.hasOpenedLogs);
+  }
+
   #asked(): void {
     if (this.#isClosed) return;
     const nowMs = this.#options.ports.clock.monotonicMs();
-    this.#watchdog.look(nowMs, true);
+    this.#watchShards(nowMs);
     this.#report(nowMs);
     if (this.#own.phase === 'stopping' || nowMs < this.#nextSurveyMs) return;
     this.#nextSurveyMs = nowMs + SURVEY_MS;

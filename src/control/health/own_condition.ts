@@ -67,6 +67,10 @@ export class OwnCondition {
     return phase;
   }
 
+  get hasOpenedLogs(): boolean {
+    return this.#hasStarted || this.#foundation.metadata.opening.size === 0;
+  }
+
   describe(): Omit<HealthReport, 'startMs' | 'stalls' | 'shards' | 'absentMs' | 'events'> {
     const { metadata, localReplicas } = this.#foundation;
     const { phase } = this;
@@ -94,7 +98,7 @@ export class OwnCondition {
     if (phase === 'stopping') return 'is stopping';
     if (phase !== 'running') return STARTING_AILMENTS[phase];
     if (this.#isFenced) return 'is fenced';
-    if (metadata.isWithdrawn) return 'has a metadata log that hangs';
+    if (metadata.isWithdrawn) return 'has a metadata log that hangs or is full';
     // A leader stays current without its disk, but then it needs one more follower for a majority.
     const busySinceMs = Math.min(metadata.member.diskBusySinceMs, membershipGroup?.member.diskBusySinceMs ?? Infinity);
     if (nowMs - busySinceMs > OUT_OF_TOUCH_MS) return 'waits for the disk of its metadata log';
@@ -228,7 +232,7 @@ export class OwnCondition {
   }
 
   #readiness(): Verdict {
-    if (this.#foundation.metadata.isWithdrawn) return no('a sync of the metadata log has hung');
+    if (this.#foundation.metadata.isWithdrawn) return no('a sync of the metadata log has hung, or its disk is full');
     if (this.#certificate?.hasExpired === true) return no('the certificate of this node has expired; see the log');
     if (this.#clockCheck?.isShutOut === true) return no('TLS fails after a jump of the clock; see the log');
     if (!this.#hasCaughtUp) {

@@ -158,22 +158,3 @@ test('a broker says itself which nodes run if an older controller without seeds 
   assert.deepEqual(ask(), described);
   assert.equal(forward.mock.callCount(), 1);
 });
-
-test('a node that cannot store metadata says so until there is space', () => {
-  using scenario = new ClusterScenario();
-  const [full, other] = scenario.brokers.filter(({ log }) =>
-    log.lines.every(({ message }) => message !== 'this node leads the cluster'),
-  );
-  const isShownAfter = (ms: number): boolean => {
-    scenario.world.runFor(ms);
-    const { stalls } = askNode(scenario, full!, { ...DESCRIBE_STALLS, version: 0 }, { ofAllNodes: false });
-    return stalls.some(({ message }) => message.startsWith('this node cannot store new metadata'));
-  };
-  const { capacityBytes } = full!.disk.options;
-  Object.assign(full!.disk.options, { capacityBytes: 0 });
-  other!.kill();
-  other!.start();
-  assert.deepEqual([20_000, 300, 300, 300].map(isShownAfter), [true, true, true, true]);
-  Object.assign(full!.disk.options, { capacityBytes });
-  assert.equal(isShownAfter(20_000), false);
-});

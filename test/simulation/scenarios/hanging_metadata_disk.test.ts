@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { apiVersionsRequest, apiVersionsResponse } from '../../../src/protocol/schema/18_api_versions.ts';
 import { askNode } from '../clients/single_request.ts';
+import type { SimNode } from '../sim_node.ts';
+import { ClusterScenario } from './cluster_scenario.ts';
 import { TOPIC, TransactionScenario } from './transaction_scenario.ts';
 
 const VERSIONS = { request: apiVersionsRequest, response: apiVersionsResponse, version: 0 };
@@ -23,6 +25,42 @@ test('a broker leaves service while a sync of its metadata log hangs, and then r
   assert.equal(node.log.lines.filter(({ message }) => message.startsWith('this node is out of service')).length, 1);
   scenario.recover();
   assert.equal(greet().errorCode, 0);
+});
+
+/** Lets each write to the metadata log of these nodes fail, and changes the metadata. Returns which of the brokers still serve. */
+function servingWithFullDisks(scenario: ClusterScenario, full: readonly SimNode[]): boolean[] {
+  const effect = { kind: 'error', code: 'ENOSPC' } as const;
+  for (const { disk } of full) {
+    disk.faults.arm({ operations: ['write'], path: '__cluster_metadata-0/0', times: Infinity, effect });
+  }
+  const restarted = scenario.brokers.findLast((node) => !full.includes(node))!;
+  restarted.kill();
+  restarted.start();
+  scenario.world.runFor(30_000);
+  return full.map((node) => isServing(scenario, node));
+}
+
+function isServing(scenario: ClusterScenario, node: SimNode): boolean {
+  try {
+    return askNode(scenario, node, VERSIONS, { clientSoftwareName: '', clientSoftwareVersion: '' }).errorCode === 0;
+  } catch {
+    return false;
+  }
+}
+
+test('a broker leaves service while the cluster commits metadata that it cannot store, and then returns', () => {
+  using scenario = new ClusterScenario();
+  const node = scenario.broker(1);
+  assert.deepEqual(servingWithFullDisks(scenario, [node]), [false]);
+  assert.equal(node.log.lines.filter(({ message }) => message.startsWith('this node is out of service')).length, 1);
+  node.disk.faults.disarm();
+  scenario.world.runFor(20_000);
+  assert.ok(isServing(scenario, node));
+});
+
+test('brokers stay in service if most controllers cannot store metadata, so that records can be deleted', () => {
+  using scenario = new ClusterScenario();
+  assert.deepEqual(servingWithFullDisks(scenario, scenario.brokers.slice(0, 2)), [true, true]);
 });
 
 test('a stop waits for a slow sync of the metadata log, gives up one that hangs, and blames the disk', () => {
