@@ -117,7 +117,7 @@ async function planOnce(cluster: ClusterClient, { id, to, topics }: ResetRequest
 }
 
 /** Such a topic reveals an application of Kafka Streams also in a classic group. */
-function isRepartitionTopic(groupId: string, topic: string): boolean {
+export function isRepartitionTopic(groupId: string, topic: string): boolean {
   return topic.startsWith(`${groupId}-`) && topic.endsWith('-repartition');
 }
 

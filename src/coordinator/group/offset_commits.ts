@@ -140,6 +140,11 @@ export class OffsetCommits {
     const { clock, groups, records, transactional } = this.#options;
     const rejection = this.#rejectionOfMember(request, partitions, client, true);
     if (rejection !== ErrorCode.NONE) return answerWith(rejection);
+    if (transactional.countOf(Number(request.producerId)) >= PENDING_MAX) {
+      const message = 'offsets were refused: their transaction has too many; commit it sooner';
+      this.#options.warnings.warn(request.groupId, client, message, { offsetsMax: PENDING_MAX });
+      return answerWith(ErrorCode.INVALID_COMMIT_OFFSET_SIZE);
+    }
     const wallMs = clock.wallMs();
     const toWrite = this.#recordsOf(request, client, partitions, wallMs, -1, true);
     if (typeof toWrite === 'number') return answerWith(toWrite);
@@ -415,3 +420,5 @@ const TRANSACTIONAL = {
 const FEW = 1_000;
 /** Memory of 40 ASCII characters. Kafka Streams commits about half as many. */
 const USUAL_METADATA_BYTES = 64;
+/** A transaction with this many offsets here gets no more, because its marker applies them all in one turn. */
+const PENDING_MAX = 100_000;

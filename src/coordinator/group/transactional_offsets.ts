@@ -67,6 +67,10 @@ export class TransactionalOffsets {
     return this.#pending(group, partitionKey(topic, partition))[0]?.facts;
   }
 
+  countOf(producerId: number): number {
+    return this.#byProducer.get(textKeyOf(producerId))?.size ?? 0;
+  }
+
   hasGroup(group: string): boolean {
     return this.#byGroup.get(group) !== undefined;
   }

@@ -9,7 +9,7 @@ import {
   pendingWarnings,
   setOffsets,
 } from '../../admin/group_offsets.ts';
-import { partitionsOfChoices, planReset } from '../../admin/group_reset.ts';
+import { partitionsOfChoices, planReset, isRepartitionTopic } from '../../admin/group_reset.ts';
 import { checkCommits, deleteGroup, existingGroup, findGroup, stillInUse, groupWarnings } from '../../admin/groups.ts';
 import { groupPhrase } from '../../admin/member_words.ts';
 import { checkSameTopics, existingTopics, partitionName } from '../../admin/partitions.ts';
@@ -126,7 +126,8 @@ export function addDelete(noun: Command, context: CommandContext): void {
         }
         const offsets = await committedOffsets(cluster, id);
         effect += `Group ${visibleText(id)} has ${countText(offsets.length, 'offset')}.\n`;
-        if (type === 'streams') effect += warningText(STATE_REMAINS);
+        const hasState = type === 'streams' || offsets.some(({ topic }) => isRepartitionTopic(id, topic));
+        if (hasState) effect += warningText(STATE_REMAINS);
         effect += (await pendingWarnings(cluster, id, offsets)).map(warningText).join('');
       }
       if (isPartial) effect += 'Any offsets in topics that you may not describe are deleted too.\n';

@@ -140,3 +140,13 @@ test('the id of a producer is no key of a map, because V8 would hash it without 
   deepEqual(groups.fetched(), { [partition0]: 1 });
   equal(keys.includes(producerId), false);
 });
+
+test('a transaction with 100,000 offsets gets no more, because its marker would block the shard', () => {
+  const machine = new GroupMachine();
+  machine.addTopic('wide', 5000);
+  const offsets = Object.fromEntries(Array.from({ length: 5000 }, (_, partition) => [partition, 1]));
+  const commit = (group: number, producerId = 5n) =>
+    machine.commitInTransaction(offsets, { topic: 'wide', groupId: `g${group}`, producerId }).read()![0];
+  for (let group = 0; group < 20; group++) equal(commit(group), ErrorCode.NONE);
+  deepEqual([commit(20), commit(20, 6n)], [ErrorCode.INVALID_COMMIT_OFFSET_SIZE, ErrorCode.NONE]);
+});

@@ -37,7 +37,7 @@ export function Group(): VNode {
       {query.data && !isShare && <Opens dialog={<ResetOffsets id={id} />}>Reset offsets</Opens>}
       {isShare && <Opens dialog={<Redrive id={id} />}>Send back dead letters</Opens>}
       {query.data && (
-        <Opens look="danger" dialog={<DeleteGroup id={id} isShare={isShare} />}>
+        <Opens look="danger" dialog={<DeleteGroup id={id} type={query.data.type} />}>
           Delete group
         </Opens>
       )}
@@ -209,7 +209,8 @@ function GroupSettings({ id, type }: GroupDetail): VNode {
   );
 }
 
-function DeleteGroup({ id, isShare }: { id: string; isShare: boolean }): VNode {
+function DeleteGroup({ id, type }: Pick<GroupDetail, 'id' | 'type'>): VNode {
+  const isShare = type === 'share';
   return (
     <Change
       title={`Delete group ${id}`}
@@ -225,6 +226,7 @@ function DeleteGroup({ id, isShare }: { id: string; isShare: boolean }): VNode {
         describe. Consumers that join it later start where {isShare ? 'its' : 'their'}{' '}
         <code>{isShare && 'share.'}auto.offset.reset</code> says.
       </p>
+      {type === 'streams' && <p>The application's internal topics stay, so records that it reads again count again.</p>}
     </Change>
   );
 }
