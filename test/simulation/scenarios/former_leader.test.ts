@@ -133,7 +133,8 @@ for (const controller of ['runs', 'has failed']) {
       return scenario.leader(CHANGELOG) !== former;
     });
     if (controller === 'has failed') scenario.node(1).kill();
-    scenario.world.runFor(2 * LEASE_MS);
+    // Its lease ends, but it is not out of service yet.
+    scenario.world.runFor(LEASE_MS + 2000);
     assert.ok(scenario.leader(TOPIC) === former);
     assert.equal(errorOfEnd(scenario, CHANGELOG), NOT_LEADER_OR_FOLLOWER);
   });
@@ -149,9 +150,9 @@ test('a former leader does not state the end of a changelog if it has missed tha
   scenario.world.runFor(2 * LEASE_MS);
   assert.equal(errorOfEnd(scenario, CHANGELOG), NONE);
   scenario.internet.heal();
-  scenario.world.runFor(40_000);
+  scenario.until('the follower is in sync', () => scenario.isr(CHANGELOG).includes(3));
   moveChangelog(scenario, [3]);
-  scenario.poll('the follower leads', () => scenario.leader(CHANGELOG) !== former);
+  scenario.until('the follower leads', () => scenario.leader(CHANGELOG) !== former);
   scenario.world.runFor(LEASE_MS);
   assert.equal(errorOfEnd(scenario, CHANGELOG), NOT_LEADER_OR_FOLLOWER);
 });
