@@ -17,11 +17,11 @@ export class Withdrawal {
   }
 
   /** Returns whether the node is out of service. Called at least once a second. */
-  tick(nowMs: number, { currentMs, diskBusySinceMs, driver, consensus }: QuorumMember): boolean {
+  tick(nowMs: number, { currentMs, diskBusySinceMs, driver }: QuorumMember): boolean {
     // A leader stays current without its disk, as long as enough followers store the records.
     const waitedMs = nowMs - Math.max(currentMs, diskBusySinceMs);
-    // If most controllers are full, nothing is committed. They all stay in service, so that an operator can delete records.
-    const isLeftBehind = driver.isLogRefusing && consensus.isBehind && nowMs - currentMs >= FULL_PATIENCE_MS;
+    // If most controllers are full, none is left behind. They all stay in service, so that an operator can delete records.
+    const isLeftBehind = driver.leftBehindMs > currentMs && nowMs - currentMs >= FULL_PATIENCE_MS;
     if (waitedMs >= PATIENCE_MS) this.#cause = { message: HUNG, seenMs: nowMs };
     else if (isLeftBehind) this.#cause = { message: FULL, seenMs: nowMs };
     else if (this.#cause !== null && currentMs > this.#cause.seenMs) this.#cause = null;
@@ -51,4 +51,4 @@ const SLOW = 'this node gets no new metadata, because a sync of its metadata log
 const HUNG =
   'this node is out of service until it has caught up, because a sync of its metadata log has hung; check the disk';
 const FULL =
-  'this node is out of service until it has caught up, because it cannot write its metadata log; make space on its disk';
+  'this node is out of service until it has caught up, because it cannot write its metadata log; enlarge its disk or remove other files, since it cannot delete records now';

@@ -84,6 +84,7 @@ export class QuorumDriver {
   /** True while `quorum-state` is being written. */
   #isWriting = false;
   #saveFailure: string | null = null;
+  #leftBehindMs = -Infinity;
   #isClosed = false;
   /** True while events wait because of `hold`. */
   #isHeld = false;
@@ -110,9 +111,12 @@ export class QuorumDriver {
     return this.#saveFailure;
   }
 
-  /** Whether the log has refused a write just now, as on a full disk. */
-  get isLogRefusing(): boolean {
-    return this.#recoveryMs < Infinity;
+  /**
+   * When a full disk last refused records, a snapshot or an epoch while the others went on without this node. It does not count
+   * if most voters are full, because then nothing is committed and nobody is elected.
+   */
+  get leftBehindMs(): number {
+    return this.#leftBehindMs;
   }
 
   tick(nowMs: number): void {
@@ -389,11 +393,20 @@ export class QuorumDriver {
       const why = error.toString();
       if (this.#saveFailure === null) log.warn(CANNOT_STORE_VOTE, { quorum: this.#name, why });
       this.#saveFailure = why;
+      if (this.#showsOtherLeader(state)) this.#leftBehindMs = clock.monotonicMs();
       clock.schedule(RETRY_MS, () => this.#writeUnsaved());
     };
     this.#isWriting = true;
     if (this.#isBlocking) saved(files.saveElectionNow(state));
     else files.saveElection(state, saved);
+  }
+
+  /** Whether a state that cannot be stored, or a request that waits for it, shows that the others have held an election. */
+  #showsOtherLeader({ leaderId }: ElectionState): boolean {
+    const { files, nodeId } = this.#options;
+    // Nobody announces a leader to an observer.
+    if (files.voters.every(({ id }) => id !== nodeId) || (leaderId >= 0 && leaderId !== nodeId)) return true;
+    return this.#events.some((event) => event.kind === 'request' && event.request.kind === 'begin-epoch');
   }
 
   #send(to: number, number: RequestNumber, request: QuorumRequest): void {
@@ -429,9 +442,11 @@ export class QuorumDriver {
   }
 
   #storeSnapshot({ snapshot, position, part, bytes }: Extract<QuorumEffect, { kind: 'store-snapshot' }>): void {
-    const { files, snapshotInstalled } = this.#options;
-    const refused = (problem: LogFailure | string): void =>
+    const { clock, files, snapshotInstalled } = this.#options;
+    const refused = (problem: LogFailure | string): void => {
+      if (problem instanceof LogFailure && problem.isTransient) this.#leftBehindMs = clock.monotonicMs();
       this.#handle({ kind: 'snapshot-refused', why: problem.toString() });
+    };
     const problem = files.storeSnapshotPart({ snapshot, position, part, bytes });
     if (problem !== null) return refused(problem);
     if (position + part.length < bytes) return;
@@ -448,7 +463,7 @@ export class QuorumDriver {
    */
   #written(failure: LogFailure | null): void {
     if (failure === null) return;
-    const { clock, files, failed, log } = this.#options;
+    const { clock, consensus, files, failed, log } = this.#options;
     if (files.failure !== null || !(failure.isTransient || failure.kind === 'refused')) {
       return failed(failure.toString());
     }
@@ -461,5 +476,6 @@ export class QuorumDriver {
       this.#handle({ kind: 'resign' });
     }
     this.#recoveryMs = clock.monotonicMs() + RETRY_MS;
+    if (consensus.isBehind) this.#leftBehindMs = clock.monotonicMs();
   }
 }

@@ -27,17 +27,23 @@ test('a broker leaves service while a sync of its metadata log hangs, and then r
   assert.equal(greet().errorCode, 0);
 });
 
-/** Lets each write to the metadata log of these nodes fail, and changes the metadata. Returns which of the brokers still serve. */
-function servingWithFullDisks(scenario: ClusterScenario, full: readonly SimNode[]): boolean[] {
+/** Lets each write to the metadata directory of these nodes fail, and changes the metadata. Returns which of them still serve. */
+function servingWithFullDisks(scenario: ClusterScenario, full: readonly SimNode[], restarted: SimNode): boolean[] {
   const effect = { kind: 'error', code: 'ENOSPC' } as const;
   for (const { disk } of full) {
-    disk.faults.arm({ operations: ['write'], path: '__cluster_metadata-0/0', times: Infinity, effect });
+    disk.faults.arm({ operations: ['write'], path: '__cluster_metadata-0/', times: Infinity, effect });
   }
-  const restarted = scenario.brokers.findLast((node) => !full.includes(node))!;
   restarted.kill();
   restarted.start();
   scenario.world.runFor(30_000);
   return full.map((node) => isServing(scenario, node));
+}
+
+/** Returns the active controller first. */
+function byRole({ brokers }: ClusterScenario): SimNode[] {
+  const leads = ({ log }: SimNode) =>
+    Number(log.lines.some(({ message }) => message === 'this node leads the cluster'));
+  return brokers.toSorted((one, other) => leads(other) - leads(one));
 }
 
 function isServing(scenario: ClusterScenario, node: SimNode): boolean {
@@ -48,19 +54,30 @@ function isServing(scenario: ClusterScenario, node: SimNode): boolean {
   }
 }
 
-test('a broker leaves service while the cluster commits metadata that it cannot store, and then returns', () => {
-  using scenario = new ClusterScenario();
-  const node = scenario.broker(1);
-  assert.deepEqual(servingWithFullDisks(scenario, [node]), [false]);
-  assert.equal(node.log.lines.filter(({ message }) => message.startsWith('this node is out of service')).length, 1);
-  node.disk.faults.disarm();
-  scenario.world.runFor(20_000);
-  assert.ok(isServing(scenario, node));
-});
+for (const [what, fullAt, restartedAt] of [
+  ['records', 1, 2],
+  ['the epoch of a new leader', 1, 0],
+  ['the end of its own leadership', 0, 1],
+] as const) {
+  test(`a broker leaves service while its full disk refuses ${what}, and then returns`, () => {
+    using scenario = new ClusterScenario();
+    const nodes = byRole(scenario);
+    const node = nodes[fullAt]!;
+    assert.deepEqual(servingWithFullDisks(scenario, [node], nodes[restartedAt]!), [false]);
+    assert.equal(node.log.lines.filter(({ message }) => message.startsWith('this node is out of service')).length, 1);
+    node.disk.faults.disarm();
+    scenario.world.runFor(20_000);
+    assert.ok(isServing(scenario, node));
+  });
+}
 
 test('brokers stay in service if most controllers cannot store metadata, so that records can be deleted', () => {
-  using scenario = new ClusterScenario();
-  assert.deepEqual(servingWithFullDisks(scenario, scenario.brokers.slice(0, 2)), [true, true]);
+  for (const restartedAt of [0, 1]) {
+    using scenario = new ClusterScenario();
+    const nodes = byRole(scenario);
+    const [restarted] = nodes.splice(restartedAt, 1);
+    assert.deepEqual(servingWithFullDisks(scenario, nodes, restarted!), [true, true]);
+  }
 });
 
 test('a stop waits for a slow sync of the metadata log, gives up one that hangs, and blames the disk', () => {
