@@ -23,17 +23,32 @@ export function onJumpKey(event: KeyboardEvent): void {
   openDialog(<Jump />);
 }
 
+const CANDIDATES = 200;
+
+/** Returns the names to show. The shortest come first, because no longer text could narrow the list down to them. */
+function shortest(names: readonly string[] = []): string[] {
+  return names.toSorted((one, other) => one.length - other.length).slice(0, 6);
+}
+
 /** Finds a view, a topic or a group by a part of its name. */
 export function Jump(): VNode {
   const [typed, setTyped] = useState('');
   const [steps, setSteps] = useState(0);
-  const wanted = { filter: useSettled(typed), limit: 6 };
+  const wanted = { filter: useSettled(typed), limit: CANDIDATES };
   const topics = useQuery<TopicRows>('/topics', wanted);
   const groups = useQuery<GroupRows>('/groups', wanted);
   const matches = [
     ...VIEWS,
-    ...(topics.data?.items ?? []).map(({ name }) => ({ name, kind: 'topic', link: linkTo('topic', { name }) })),
-    ...(groups.data?.items ?? []).map(({ id }) => ({ name: id, kind: 'group', link: linkTo('group', { id }) })),
+    ...shortest(topics.data?.items.map(({ name }) => name)).map((name) => ({
+      name,
+      kind: 'topic',
+      link: linkTo('topic', { name }),
+    })),
+    ...shortest(groups.data?.items.map(({ id }) => id)).map((id) => ({
+      name: id,
+      kind: 'group',
+      link: linkTo('group', { id }),
+    })),
   ].filter(({ name }) => name.toLowerCase().includes(typed.toLowerCase()));
   const chosen = matches.at(steps % matches.length);
   useEffect(() => {

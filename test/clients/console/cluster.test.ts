@@ -688,6 +688,18 @@ describe('the console of a cluster', { skip }, () => {
     await ui.visit('group?id=late', '19 removed unread');
   });
 
+  test('a jump reaches a topic whose name is a part of many others', async () => {
+    const items = [...'abcdefg'.split('').map((one) => `${one}-notes`), 'notes'].map((name) => ({ name }));
+    await ui.page.route(/\/v1\/topics\?.*filter=notes/, (route) => route.fulfill({ json: { items, missing: [] } }));
+    await ui.visit('groups');
+    await ui.page.locator('.jump').click();
+    await ui.page.locator('dialog input').fill('notes');
+    await ui.see('a-notes');
+    await ui.page.keyboard.press('Enter');
+    await ui.page.waitForURL(/topic\?name=notes$/);
+    await ui.page.unroute(/\/v1\/topics\?.*filter=notes/);
+  });
+
   test('a dialog opens at once after another has closed', async () => {
     await ui.visit('topic?name=notes');
     await ui.press('Produce');

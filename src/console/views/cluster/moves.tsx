@@ -187,7 +187,9 @@ export function ElectLeaders({ topic, topicId }: Partial<SeenTopic>): VNode {
     if (!electedIn(now).isSubsetOf(electedIn(shown)) || !new Set(now.warnings).isSubsetOf(new Set(shown.warnings))) {
       throw new Error('Nothing was changed, because more records could be lost by now. Open this dialog again');
     }
-    requireAll(await elect(false));
+    const outcomes = await elect(false);
+    if (outcomes.partitions.length === 0) throw new Error('No leader was elected, because the controller saw no need');
+    requireAll(outcomes);
   }
   return (
     <Change
