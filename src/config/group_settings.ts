@@ -3,6 +3,7 @@ import { findGroupConfig } from './keys.ts';
 import type { WrittenConfig } from './node_config.ts';
 import { presentValue } from './present_value.ts';
 import type { Findings } from './problems.ts';
+import { parseStoredValue } from './stored_value.ts';
 import { InvalidValue, parseConfigValue, type ConfigValue } from './value.ts';
 import type { ConfigValues } from './values.ts';
 
@@ -68,7 +69,7 @@ export function groupSettings(
   const ofBroker = (name: string): ConfigValue => presentValue(name, written, dynamic);
   const value = (name: string): ConfigValue => {
     const key = findGroupConfig(name)!;
-    const parsed = own.has(name) ? parseConfigValue(key, own.get(name)!) : null;
+    const parsed = own.has(name) ? parseStoredValue(key, own.get(name)!) : null;
     if (parsed !== null && !(parsed instanceof InvalidValue)) return parsed;
     return (
       ofBroker(`group.${name}`) ?? (key.default === null ? null : (parseConfigValue(key, key.default) as ConfigValue))

@@ -102,6 +102,7 @@ const JAVA_NAMES = new Map([
 /** What to write instead of the keys of librdkafka that cannot be renamed. */
 const JAVA_FORMS: readonly (readonly [RegExp, string])[] = [
   [/^ssl\.(?:key|certificate)\.location$/, 'name one file with both key and certificate in ssl.keystore.location'],
+  [/^ssl\.ca\.pem$/, 'name a file with the authorities in ssl.ca.location'],
   [/^sasl\.kerberos\.(?:keytab|principal)$/, 'set useKeyTab=true, keyTab and principal in sasl.jaas.config'],
   [
     /^sasl\.oauthbearer\.(?:method|client\.id|client\.secret)$/,
