@@ -25,7 +25,7 @@ export const clusterBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  clusterBug('answered-before-committed', 6, 'a decision is answered when it is appended', /I1 /, () =>
+  clusterBug('answered-before-committed', 16, 'a decision is answered when it is appended', /I1 /, () =>
     replaceMethod(
       Decisions.prototype,
       'decide',
@@ -41,7 +41,7 @@ export const clusterBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  clusterBug('loss-of-leadership-ignored', 0, 'a controller stays active in later epochs', /I17|I10/, () =>
+  clusterBug('loss-of-leadership-ignored', 7, 'a controller stays active in later epochs', /I17|I10/, () =>
     replaceMethod(ActiveController.prototype, 'leaderChanged', () => () => {}),
   ),
   clusterBug('sessions-not-begun', 0, 'a new active controller accepts no brokers', /I17/, () =>

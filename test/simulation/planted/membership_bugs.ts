@@ -16,7 +16,7 @@ export const membershipBugs: readonly PlantedBug[] = [
       return original(founds ? { ...options, configured: { kraftVersion: 1, voters: [options.self] } } : options);
     }),
   ),
-  membershipBug('lost-decision-told', 88, 'a deposed leader acknowledges what it has not committed', /I1 /, () =>
+  membershipBug('lost-decision-told', 18, 'a deposed leader acknowledges what it has not committed', /I1 /, () =>
     replaceMethod(
       SingleDecisions.prototype,
       'lost',
@@ -37,7 +37,7 @@ export const membershipBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  membershipBug('dead-voters-count', 32, 'a leader takes all voters for alive', /living majority|new voter/, () =>
+  membershipBug('dead-voters-count', 56, 'a leader takes all voters for alive', /living majority|new voter/, () =>
     replaceMethod(
       VoterSelection.prototype,
       'next',

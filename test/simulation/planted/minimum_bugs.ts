@@ -9,7 +9,7 @@ export const minimumBugs: readonly PlantedBug[] = [
   minimumBug('elr-outlives-minimum', 0, 'replicas stay eligible under a lower minimum', /^I3 /, () =>
     replaceMethod(EligibleReplicas.prototype, 'clear', () => () => []),
   ),
-  minimumBug('elr-outlives-feature', 15, 'replicas are eligible again when the feature returns', /^I3 /, () =>
+  minimumBug('elr-outlives-feature', 45, 'replicas are eligible again when the feature returns', /^I3 /, () =>
     replaceMethod(EligibleReplicas.prototype, 'clearOutdated', () => () => []),
   ),
   minimumBug('raised-minimum-ignored', 0, 'a leader keeps the lowest minimum that it has had', /^I1 /, () => {

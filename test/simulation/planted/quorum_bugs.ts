@@ -18,7 +18,7 @@ export const quorumBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  quorumBug('log-not-truncated', 1, 'a follower keeps records that its leader does not have', /I10|I17/, () =>
+  quorumBug('log-not-truncated', 5, 'a follower keeps records that its leader does not have', /I10|I17/, () =>
     replaceMethod(
       QuorumLog.prototype,
       'truncateTo',
@@ -30,7 +30,7 @@ export const quorumBugs: readonly PlantedBug[] = [
   ),
   quorumBug(
     'lost-decisions-acknowledged',
-    1,
+    25,
     'a controller that loses its leadership acknowledges what it has not committed',
     /I1 /,
     () =>

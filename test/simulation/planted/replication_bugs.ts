@@ -97,7 +97,7 @@ export const replicationBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  replicationBug('watermark-from-log-end', 5, 'a new leader takes its whole log for committed', DATA, () =>
+  replicationBug('watermark-from-log-end', 7, 'a new leader takes its whole log for committed', DATA, () =>
     replaceMethod(
       LeaderPartition.prototype,
       'assign',
@@ -110,7 +110,7 @@ export const replicationBugs: readonly PlantedBug[] = [
   ),
   replicationBug(
     'divergence-not-noticed',
-    19,
+    15,
     'a follower claims that its last record is of the current epoch',
     /I/,
     () => {
@@ -135,10 +135,10 @@ export const replicationBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  replicationBug('answers-about-isr-ignored', 5, 'a refused proposal of an ISR is never repeated', /I17/, () =>
+  replicationBug('answers-about-isr-ignored', 7, 'a refused proposal of an ISR is never repeated', /I17/, () =>
     replaceMethod(Followers.prototype, 'answered', () => () => {}),
   ),
-  replicationBug('unclean-elections', 64, 'any replica can be elected, although the topic forbids it', DATA, () =>
+  replicationBug('unclean-elections', 19, 'any replica can be elected, although the topic forbids it', DATA, () =>
     replaceMethod(
       ImageView.prototype,
       'topicConfig',
@@ -165,10 +165,10 @@ export const replicationBugs: readonly PlantedBug[] = [
     DATA,
     () => ignoreFollowers(({ caughtUpMs }, _all, host) => host.nowMs() - caughtUpMs > host.lagMsMax),
   ),
-  replicationBug('first-batch-overtaken', 11, "a new leader lets Java's second batch overtake the first", /^I6 /, () =>
+  replicationBug('first-batch-overtaken', 28, "a new leader lets Java's second batch overtake the first", /^I6 /, () =>
     replaceMethod(LogProducers.prototype, 'holdBack', () => () => false),
   ),
-  replicationBug('min-insync-ignored', 1, 'acks=all needs no more than the leader', DATA, () =>
+  replicationBug('min-insync-ignored', 5, 'acks=all needs no more than the leader', DATA, () =>
     replaceGetter(Followers.prototype, 'isUnderMin', () => () => false),
   ),
   replicationBug('every-stop-is-clean', 18, 'a power cut is taken for a clean stop', DATA, () =>
@@ -181,14 +181,14 @@ export const replicationBugs: readonly PlantedBug[] = [
         },
     ),
   ),
-  replicationBug('damage-not-repaired', 22, 'damaged records are never fetched from another replica', /I2|I17/, () =>
+  replicationBug('damage-not-repaired', 13, 'damaged records are never fetched from another replica', /I2|I17/, () =>
     replaceMethod(LogRepairs.prototype, 'begin', () => (_replica, _baseOffset, answer) => {
       answer({ outcome: repairOutcome.postponed, why: '' });
     }),
   ),
   replicationBug(
     'repaired-where-found',
-    22,
+    13,
     'a batch of another replica is written to a wrong place',
     /I2|I3|I17/,
     () =>
@@ -224,7 +224,7 @@ export const replicationBugs: readonly PlantedBug[] = [
   ),
   replicationBug(
     'truncated-to-the-watermark',
-    0,
+    1,
     'a new follower removes what it does not know to be committed',
     DATA,
     () =>

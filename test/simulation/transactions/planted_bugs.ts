@@ -53,7 +53,7 @@ export const transactionBugs: readonly PlantedBug[] = [
       return write({ ...earlier.next, producerEpoch: current.producerEpoch + 1 });
     }),
   ),
-  bug('zombie-not-fenced', 12, 'the coordinator takes any older epoch for the current one', /^I7 a zombie/, () =>
+  bug('zombie-not-fenced', 11, 'the coordinator takes any older epoch for the current one', /^I7 a zombie/, () =>
     changeDecisions((decide) => (current, at) => {
       const decision = decide(current, at);
       if (current === undefined || decision.kind !== 'answer' || decision.errorCode === ErrorCode.NONE) return decision;
