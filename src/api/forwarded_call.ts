@@ -126,8 +126,8 @@ export function forwardedHandler<Q extends Fields, R extends Fields>(call: Forwa
 }
 
 /**
- * Ends the connection of a client whose request cannot be taken. That of a forwarding broker stays, because it carries the requests of
- * other clients too, and the broker would repeat this one after each disconnect.
+ * Rejects a request by closing its connection, or with an error in its Envelope. A broker's connection stays open,
+ * because other clients share it, and the broker would repeat the request after each disconnect.
  */
 function rejectWhole(request: Request, host: ApiHost, why: string): void {
   if (request.envelopeId === null) return host.closeConnection(request, why);

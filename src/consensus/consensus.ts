@@ -81,7 +81,7 @@ export class Consensus {
     return role instanceof Follower && role.isCaughtUp;
   }
 
-  /** Whether this replica knows that it lacks committed records. Without a working majority, it never does. */
+  /** Whether this replica knows that it lacks committed records. */
   get isBehind(): boolean {
     const { role } = this.#roles;
     return role instanceof Follower && role.isBehind;

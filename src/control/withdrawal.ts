@@ -51,4 +51,4 @@ const SLOW = 'this node gets no new metadata, because a sync of its metadata log
 const HUNG =
   'this node is out of service until it has caught up, because a sync of its metadata log has hung; check the disk';
 const FULL =
-  'this node is out of service until it has caught up, because it cannot write its metadata log; enlarge its disk or remove other files, since it cannot delete records now';
+  "this node is out of service until it has caught up, because it cannot write its metadata log; enlarge the disk or remove other programs' files; deleting records frees nothing now";

@@ -44,7 +44,8 @@ export class UndecidedTransactions {
     const ended = this.#ended;
     while (ended.length > this.#endedFrom && ended[ended.length - 2]! >= firstOffset) ended.length -= 2;
     ended.push(firstOffset, markerOffset);
-    // A replay has no high watermark that would decide any. So the older half becomes one long transaction, which is safe.
+    // No high watermark shortens the list during a replay. So merge its older half into one transaction. That can only
+    // hold readers back for longer.
     if (ended.length - this.#endedFrom > 2 * ENDED_MAX) ended.splice(this.#endedFrom + 1, ENDED_MAX);
   }
 

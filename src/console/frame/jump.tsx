@@ -23,33 +23,27 @@ export function onJumpKey(event: KeyboardEvent): void {
   openDialog(<Jump />);
 }
 
-const CANDIDATES = 200;
+const FETCHED_MAX = 200;
+const SHOWN_MAX = 6;
 
-/** Returns the names to show. The shortest come first, because no longer text could narrow the list down to them. */
-function shortest(names: readonly string[] = []): string[] {
-  return names.toSorted((one, other) => one.length - other.length).slice(0, 6);
+/** The shortest names come first. A longer one can be reached by typing more, but a name that is part of others cannot. */
+function targetsOf(kind: 'topic' | 'group', names: readonly string[] = []): typeof VIEWS {
+  const shown = names.toSorted((one, other) => one.length - other.length).slice(0, SHOWN_MAX);
+  return shown.map((name) => ({ name, kind, link: linkTo(kind, kind === 'topic' ? { name } : { id: name }) }));
 }
 
 /** Finds a view, a topic or a group by a part of its name. */
 export function Jump(): VNode {
   const [typed, setTyped] = useState('');
   const [steps, setSteps] = useState(0);
-  const wanted = { filter: useSettled(typed), limit: CANDIDATES };
+  const wanted = { filter: useSettled(typed), limit: FETCHED_MAX };
   const topics = useQuery<TopicRows>('/topics', wanted);
   const groups = useQuery<GroupRows>('/groups', wanted);
-  const matches = [
-    ...VIEWS,
-    ...shortest(topics.data?.items.map(({ name }) => name)).map((name) => ({
-      name,
-      kind: 'topic',
-      link: linkTo('topic', { name }),
-    })),
-    ...shortest(groups.data?.items.map(({ id }) => id)).map((id) => ({
-      name: id,
-      kind: 'group',
-      link: linkTo('group', { id }),
-    })),
-  ].filter(({ name }) => name.toLowerCase().includes(typed.toLowerCase()));
+  const topicNames = topics.data?.items.map(({ name }) => name);
+  const groupIds = groups.data?.items.map(({ id }) => id);
+  const matches = [...VIEWS, ...targetsOf('topic', topicNames), ...targetsOf('group', groupIds)].filter(({ name }) =>
+    name.toLowerCase().includes(typed.toLowerCase()),
+  );
   const chosen = matches.at(steps % matches.length);
   useEffect(() => {
     if (chosen) document.getElementById(chosen.link)?.scrollIntoView({ block: 'nearest' });

@@ -105,7 +105,7 @@ function asChosen(acl: Acl): Acl {
   return acl.resourceType === 'cluster' ? { ...acl, ...CLUSTER_RESOURCE } : acl;
 }
 
-function resourcesOf(choice: AclChoice): Resource[] {
+export function resourcesOf(choice: AclChoice): Resource[] {
   const named = (resourceType: Acl['resourceType'], names: string[] = []): Resource[] =>
     names.map((resourceName) => ({ resourceType, resourceName, pattern: choice.prefixed ? 'prefixed' : 'literal' }));
   return [

@@ -11,7 +11,7 @@ import { addYesOption, withCluster, type Report, type Session } from '../common/
 import { FAILED } from '../common/command_result.ts';
 import type { CommandContext } from '../common/entry.ts';
 import { listing, type Column } from '../common/listing.ts';
-import { aclsOf, addAclChoice, addRoles, bearingOn, namedBy, type AclChoice } from './acl_choice.ts';
+import { aclsOf, addAclChoice, addRoles, bearingOn, namedBy, resourcesOf, type AclChoice } from './acl_choice.ts';
 
 type Options = ParsedClientOptions & AclChoice & { readonly dryRun?: boolean; readonly yes?: boolean };
 
@@ -93,8 +93,8 @@ export async function deleteMatches(
 function lackingOptions(choice: AclChoice): string[] {
   const { prefixed, deny, producer, consumer, host } = choice;
   // Without the name of a resource, prefixes match anyway.
-  const name = choice.topic ?? choice.group ?? choice.transactionalId ?? choice.delegationToken ?? choice.tokensOf;
-  const advice = prefixed || name === undefined ? [] : ['prefixes need --prefixed'];
+  const hasName = resourcesOf(choice).some(({ resourceType }) => resourceType !== 'cluster');
+  const advice = hasName && !prefixed ? ['prefixes need --prefixed'] : [];
   if (!deny) advice.push('denials need --deny');
   else if ((producer || consumer) && host === undefined) advice.push('denials for a single host need --host');
   return advice;

@@ -49,7 +49,8 @@ function byRole({ brokers }: ClusterScenario): SimNode[] {
 function isServing(scenario: ClusterScenario, node: SimNode): boolean {
   try {
     return askNode(scenario, node, VERSIONS, { clientSoftwareName: '', clientSoftwareVersion: '' }).errorCode === 0;
-  } catch {
+  } catch (error) {
+    assert.match(String(error), /answers ApiVersions/);
     return false;
   }
 }
